@@ -1,6 +1,7 @@
 /**
- * Shoppers at a modest rate, in short rounds. After each round the checkers judge what the last rounds have recorded, so
- * that an order which is lost later is noticed too.
+ * The web console's simulated shoppers. They shop at a modest rate, in rounds of a few seconds. After each round, the
+ * history checkers examine the last several rounds together, so that they also notice an order that is lost after its
+ * own round.
  */
 import { randomUUID } from "node:crypto";
 import { rmSync } from "node:fs";
@@ -13,8 +14,8 @@ import { monotonicNs } from "../../src/client/clock.ts";
 import type { Item } from "../../src/client/types.ts";
 import {
   compareStates,
-  type StateSighting,
-  sightingsOf,
+  type ReplicaHash,
+  replicaHashesOf,
 } from "../../src/processes/replica/state-comparison.ts";
 import type { Frame, ShopperState, TimedOrder } from "../../src/ui/model/frames.ts";
 import type { Operation } from "../check/history.ts";
@@ -27,7 +28,7 @@ import { type Contradiction, type Findings, mayFail, verdictsOf } from "./verdic
 export interface ShopperOptions {
   readonly url: string;
   readonly token: string | undefined;
-  /** The path of the market's items in its API. */
+  /** The path segment under /api/ at which this market serves its items, such as "stocks". */
   readonly resource: string;
   readonly publish: (frame: Frame) => void;
   /** Whether anybody has the console open. If not, the shoppers stop. */
@@ -38,7 +39,7 @@ const roundSeconds = 6;
 /** The number of recent rounds that are checked together. */
 const judgedRounds = 8;
 const clients = 6;
-/** The number of orders of each round that are sent twice. */
+/** How many orders per round are sent twice with the same idempotency key, to test that they apply only once. */
 const repeatedOrdersPerRound = 3;
 const slowestShown = 8;
 /** Requests need a timeout, because a paused front-end accepts them but does not answer. */
@@ -58,7 +59,10 @@ const emptyFindings: Omit<Findings, "at" | "states" | "violations"> = {
   mismatches: [],
 };
 
-/** What a shopper was told, and the later answer that contradicts it. */
+/**
+ * Formats a mismatch as three lines: its message, the answer that a shopper first got, and the later answer that
+ * contradicts it.
+ */
 function describeMismatch({ client, message, expected, got }: ShopReport["mismatches"][number]): string {
   const shown = (value: unknown): string => (value === undefined ? "nothing" : JSON.stringify(value));
   return `${message}\nshopper ${client + 1} was told  ${shown(expected)}\nand later found     ${shown(got)}`;
@@ -81,15 +85,17 @@ function slowestOrders(operations: readonly Operation[]): readonly TimedOrder[] 
 export class Shoppers {
   readonly #options: ShopperOptions;
   #rate = 0;
-  /** Aborts the rounds. It is `undefined` while no shoppers run. */
+  /** Stops the loop of shopping rounds when aborted. It is `undefined` while the shoppers are not running. */
   #going: AbortController | undefined;
-  /** The current round, and earlier ones that are being verified. */
+  /**
+   * The shopping runs in progress: that of the current round, and earlier ones that are still verifying their orders.
+   */
   readonly #shops = new Set<RunningShop>();
   #seen = emptyFindings;
-  /** The histories of the last rounds, as lines. */
+  /** The recorded history of each recent round, as JSON lines. */
   #histories: (readonly string[])[] = [];
   #violations: Findings["violations"] = [];
-  #sightings: StateSighting[] = [];
+  #sightings: ReplicaHash[] = [];
   #replicas: readonly string[] = [];
   /** The last time at which a fault could have caused client errors. */
   #mayFailAt = 0;
@@ -101,7 +107,7 @@ export class Shoppers {
     setInterval(() => this.#show(), stateEveryMs).unref();
   }
 
-  /** Sets the rate in rounds per second. A rate of 0 stops the shoppers. */
+  /** Sets the number of shopping iterations per second. A rate of 0 stops the shoppers. */
   set rate(rate: number) {
     this.#rate = rate;
     // Clear any earlier error notice.
@@ -135,7 +141,7 @@ export class Shoppers {
       ({ role, membership }) => role === "order" && membership !== "none",
     );
     this.#replicas = replicas.map(({ name }) => name);
-    this.#sightings = [...this.#sightings, ...replicas.flatMap(sightingsOf)].slice(-sightingsMax);
+    this.#sightings = [...this.#sightings, ...replicas.flatMap(replicaHashesOf)].slice(-sightingsMax);
   }
 
   #show(): void {
@@ -159,7 +165,7 @@ export class Shoppers {
   async #run(stop: AbortSignal): Promise<void> {
     const directory = await mkdtemp(join(tmpdir(), "bazaar-console-"));
     const remove = (): void => rmSync(directory, { recursive: true, force: true });
-    // The console ends with its market, also while the shoppers are busy.
+    // The console process exits when its market stops, even in mid-round, so clean up on exit too.
     process.once("exit", remove);
     const rounds: Promise<void>[] = [];
     while (!stop.aborted) {
@@ -167,7 +173,8 @@ export class Shoppers {
       const begunAt = Date.now();
       const round = this.#round(join(directory, `round-${seed}.jsonl`), seed, begunAt);
       rounds.push(round.catch((error: unknown) => this.#failed(error, begunAt)));
-      // The next round begins while this one is verified: a pause would look like an outage of the market.
+      // Start the next round on time, without waiting for this one's verification: a pause in the orders would look
+      // like an outage.
       await sleep(roundSeconds * 1_000, undefined, { signal: stop }).catch(() => undefined);
     }
     await Promise.all(rounds);
@@ -175,7 +182,7 @@ export class Shoppers {
     process.off("exit", remove);
   }
 
-  /** Handles a round that could not begin, for example because there was no leader. The next round may succeed. */
+  /** Reports a shopping round that failed, for example because there was no leader. The next round is still started. */
   #failed(error: unknown, begunAt: number): void {
     if (this.#rate === 0) return;
     if (this.#mayFailAt < begunAt) this.#seen = { ...this.#seen, errors: this.#seen.errors + 1 };
@@ -212,7 +219,10 @@ export class Shoppers {
     await rm(record);
   }
 
-  /** Sends some orders twice under one key. Returns how many, and those that got two numbers. */
+  /**
+   * Sends a few orders twice with the same idempotency key. Returns how many were answered both times, and a message
+   * for each that got two different order numbers.
+   */
   async #repeat(
     items: readonly Item[],
   ): Promise<{ readonly sent: number; readonly wrong: readonly string[] }> {
@@ -241,7 +251,7 @@ export class Shoppers {
       const reply = await fetch(`${url}/api/orders`, { method: "POST", headers, signal, body });
       return reply.ok ? ((await reply.json()) as { data: { number: number } }).data.number : undefined;
     } catch {
-      // The round's shoppers already report failures.
+      // The failure can be ignored here: the round's regular shoppers report any outage.
       return undefined;
     }
   }

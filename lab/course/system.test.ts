@@ -19,7 +19,10 @@ const market: MarketDefinition = {
   ],
 };
 
-/** On a busy machine, a sender may stop waiting before its message takes effect. */
+/**
+ * Polls until `holds` returns true, for up to 10 s. Tests must poll because on a busy machine a message may take effect
+ * only after its sender has timed out.
+ */
 async function until(what: string, holds: () => Promise<boolean> | boolean): Promise<void> {
   const endMs = performance.now() + 10_000;
   while (!(await holds())) {
@@ -77,7 +80,7 @@ test("the replica with the next highest id replaces a stopped leader, and a rest
   await system.stop("order-3");
   await buy(1);
   assert.equal((await system.call("/leader")).data.leader, "order-2");
-  await system.startOrder(3);
+  await system.startOrderReplica(3);
   assert.equal(await system.file("order-3"), await system.file("order-2"));
   await until("the follower is told who leads", () => system.status("order-2")?.state === "leader");
   await buy(2);
@@ -85,7 +88,7 @@ test("the replica with the next highest id replaces a stopped leader, and a rest
   assert.equal(system.status("order-3")?.stateHash, system.status("order-2")?.stateHash);
 });
 
-test("the stock survives the catalog's restart, and a line that a kill has torn is left out with a warning", async (t) => {
+test("the catalog keeps its stock across a restart, and a restarted replica skips a torn line of its order log with a warning", async (t) => {
   const system = await CourseSystem.start(t, market);
   await system.call("/orders", { name: "BoarCo", quantity: 3 });
   await system.stop("catalog-1");
@@ -99,7 +102,7 @@ test("the stock survives the catalog's restart, and a line that a kill has torn 
   await until("the follower has it", () => system.status("order-1")?.orders === 1);
   await system.stop("order-1");
   await appendFile(join(system.folder, "order-1", "orders.log"), '{"number":1,"na');
-  await system.startOrder(1);
+  await system.startOrderReplica(1);
   assert.equal(system.status("order-1")?.orders, 1);
   assert.ok(system.events.some(({ kind }) => kind === "warning"));
   await system.call("/orders", { name: "BoarCo", quantity: 1 });

@@ -1,6 +1,6 @@
 /** The lessons of docs/course, in their order. Each works without the others. */
 
-import { compareStates, sightingsOf } from "../../src/processes/replica/state-comparison.ts";
+import { compareStates, replicaHashesOf } from "../../src/processes/replica/state-comparison.ts";
 import { entryRange } from "../../src/protocol/process-events.ts";
 import { type Lesson, marketStep, readerStep, replicasOf, requestsAfter } from "./lesson.ts";
 
@@ -211,7 +211,7 @@ export const lessons: readonly Lesson[] = [
       const recovered = events.next(lost?.at, "recovery-finished", ({ process, event }) => {
         return process === name && event.what === "log";
       });
-      const compared = compareStates(replicasOf(cluster), cluster.processes.flatMap(sightingsOf));
+      const compared = compareStates(replicasOf(cluster), cluster.processes.flatMap(replicaHashesOf));
       return [
         readerStep(
           lost,

@@ -83,7 +83,7 @@ export const marketMutants: MutantTable = {
   "session-forgets-too-early": {
     rule: "only answers that were delivered are forgotten",
     file: "processes/frontend/writes/session.ts",
-    from: "const below = this.#below;",
+    from: "const below = this.#endedBelow;",
     to: "const below = this.#next;",
   },
   "sessions-not-looked-up": {

@@ -89,7 +89,7 @@ export const readMutants: MutantTable = {
   "claimed-item-refilled": {
     rule: "a value that arrives while its item is claimed answers no read that began after the claim",
     file: "processes/frontend/cache/leased-reads.ts",
-    from: "if (read.claim === 0 || this.#isBeyondClaims(content))",
+    from: "if (read.claim === 0 || this.#isUnaffectedByClaims(content))",
     to: "if (read.claim >= 0)",
     needsOvertakenOrders: true,
   },
@@ -149,7 +149,7 @@ export const readMutants: MutantTable = {
   "feed-behind-taken-over": {
     rule: "a catalog never serves an older state than before",
     file: "processes/catalog/feed-follower.ts",
-    from: "if (served !== undefined && received.position < served.position) return none;",
+    from: "if (served !== undefined && received.position < served.position) return noAction;",
     to: "",
   },
   "change-lacks-a-row": {

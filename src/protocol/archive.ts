@@ -11,14 +11,14 @@ export interface ArchiveConfig {
 }
 
 /** The time from one full copy to the next. */
-export const copyEveryMs = (keepDays: number): number => Math.min(1, keepDays / 2) * dayMs;
+export const fullCopyEveryMs = (keepDays: number): number => Math.min(1, keepDays / 2) * dayMs;
 
 /** The interval between runs of the archive's maintenance. */
 export const maintenanceEveryMs = (keepDays: number): number =>
-  Math.min(15 * 60_000, copyEveryMs(keepDays) / 2);
+  Math.min(15 * 60_000, fullCopyEveryMs(keepDays) / 2);
 
 /** The target for how far the archive may lag behind the log. */
-export const lagMaxMs = 5_000;
+export const archiveLagMaxMs = 5_000;
 
 /** The result of listing and verifying the archive. */
 export interface ArchiveSurvey {
@@ -62,7 +62,7 @@ export interface ArchiveStatus extends Partial<ArchiveSurvey> {
 }
 
 /** Merges the replicas' views of the archive. The latest survey wins; surveys by version 0.3 have no time. */
-export function combinedStatus(
+export function mergeArchiveStatuses(
   reports: readonly ArchiveStatus[],
   ofLeader: ArchiveStatus | undefined,
 ): ArchiveStatus | undefined {

@@ -20,7 +20,7 @@ const failureCode: Codec<FailureCode> = {
   write: (body, code) => body.string(code),
   read: (body) => {
     const code = body.string();
-    if (!Object.hasOwn(failures, code)) throw new DecodeError("an unknown failure code");
+    if (!Object.hasOwn(failures, code)) throw new DecodeError("the peer sent an unknown failure code");
     return code as FailureCode;
   },
 };

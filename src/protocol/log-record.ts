@@ -13,7 +13,7 @@ export interface LogRecord {
 }
 
 /** Formats Unix milliseconds as an RFC 3339 time. */
-function timeText(unixMs: number): string {
+function formatTime(unixMs: number): string {
   const microseconds = Math.floor((unixMs % 1) * 1_000);
   return `${new Date(unixMs).toISOString().slice(0, -1)}${String(microseconds).padStart(3, "0")}Z`;
 }
@@ -23,5 +23,5 @@ function timeText(unixMs: number): string {
  * all processes.
  */
 export function logLine({ at, level, process, event, fields }: LogRecord): string {
-  return `${JSON.stringify({ time: timeText(at), level, process, event, ...fields })}\n`;
+  return `${JSON.stringify({ time: formatTime(at), level, process, event, ...fields })}\n`;
 }

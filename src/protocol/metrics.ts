@@ -109,7 +109,7 @@ const replicaFamilies = {
   },
   bazaar_archive_failing: {
     type: "gauge",
-    help: "1 if the replica cannot write the archive, or its full copy.",
+    help: "1 if the replica cannot write to the archive, or cannot make a full copy.",
   },
   bazaar_archive_restorable: {
     type: "gauge",
@@ -128,7 +128,7 @@ const replicaFamilies = {
   },
   bazaar_log_write_pending_seconds: {
     type: "gauge",
-    help: "How long writes to the log have been pending without any being completed; 0: none is pending.",
+    help: "How long writes to the log have been pending without any being completed; 0 if none is pending.",
   },
   bazaar_replica_orders: { type: "gauge", help: "Number of orders in the replica's state." },
   bazaar_commit_duration_seconds: {
@@ -178,7 +178,7 @@ const frontendFamilies = {
   },
   bazaar_certificate_left_seconds: {
     type: "gauge",
-    help: "For how long the TLS certificate in use is still valid.",
+    help: "Time until the TLS certificate in use expires.",
   },
   bazaar_connections: { type: "gauge", help: "Open client connections." },
   bazaar_connections_max: {
@@ -207,7 +207,7 @@ const frontendFamilies = {
   bazaar_cache_reads_total: {
     type: "counter",
     labels: ["cache"],
-    help: "Answered reads by result of the cache: hit, miss or bypass.",
+    help: "Answered reads by cache result: hit, miss or bypass.",
   },
   bazaar_reads_pending: { type: "gauge", help: "Reads that wait for a catalog or an order replica." },
   bazaar_reads_parked: {
@@ -251,11 +251,11 @@ export type MetricName = keyof typeof metricFamilies;
 type Labels = Readonly<Record<string, string>>;
 
 /** A sample of a feature's gauge carries its own description, because an older front-end may not know the metric. */
-type Named =
+type MetricIdentity =
   | { readonly name: MetricName; readonly family?: never }
   | { readonly name: string; readonly family: Family };
 
-export type Sample = Named & {
+export type Sample = MetricIdentity & {
   readonly labels?: Labels;
   /** Counts of durations for a histogram, otherwise a number. */
   readonly value: number | DurationCounts;

@@ -14,18 +14,18 @@ export interface StateChange {
 }
 
 /** A range of log indexes, including both `from` and `to`. */
-type Entries = { from: number; to: number };
+type EntryRange = { from: number; to: number };
 /** `orders` is the number of all orders up to `to`. If it has not grown, the entries contained no orders. */
-type Commit = Entries & { position: number; orders: number };
+type Commit = EntryRange & { position: number; orders: number };
 type Lease = { holder: string; session: number };
 type Snapshot = { from: string; position: number };
 type Recovery = { what: "log" | "store" };
 
-const replica = (id: number | null): string => (id === null || id === 0 ? "no replica" : `order-${id}`);
-const database = { log: "log", store: "database" } as const;
+const replicaName = (id: number | null): string => (id === null || id === 0 ? "no replica" : `order-${id}`);
+const storageNames = { log: "log", store: "database" } as const;
 export const count = (n: number, one: string, many = `${one}s`): string => `${n} ${n === 1 ? one : many}`;
 
-export const entryRange = ({ from, to }: Entries): string =>
+export const entryRange = ({ from, to }: EntryRange): string =>
   from === to ? `entry ${from}` : `entries ${from} to ${to}`;
 
 const stateChanged: EventKind<StateChange> = {
@@ -38,13 +38,13 @@ const stateChanged: EventKind<StateChange> = {
       case "follower":
         return leader === null
           ? `knows no leader in term ${term}`
-          : `follows ${replica(leader)} in term ${term}`;
+          : `follows ${replicaName(leader)} in term ${term}`;
       case "pre-candidate":
         return `asks the others whether it could win an election after term ${term} (pre-vote)`;
       case "candidate":
         return `starts an election in term ${term} and votes for itself`;
       case "recovering":
-        return "is recovering: until then it does not vote or count in a majority";
+        return "is recovering: it does not vote or count in a majority until it has recovered";
     }
   },
 };
@@ -59,27 +59,27 @@ function failedOrdersText({ unavailable, unknown }: { unavailable: number; unkno
 }
 
 function recoveryText({ what, reason }: Recovery & { reason: string }): string {
-  return `recovers its ${database[what]}${what === "log" ? " from the other replicas" : ""}: ${reason}`;
+  return `recovers its ${storageNames[what]}${what === "log" ? " from the other replicas" : ""}: ${reason}`;
 }
 
 export const processEvents = {
   "state-changed": stateChanged,
   "vote-granted": notable<{ term: number; to: number }>(
     "election",
-    ({ to, term }) => `votes for ${replica(to)} in term ${term}`,
+    ({ to, term }) => `votes for ${replicaName(to)} in term ${term}`,
   ),
   "leadership-transferred": notable<{ to: number }>(
     "election",
-    ({ to }) => `transfers leadership to ${replica(to)}`,
+    ({ to }) => `transfers leadership to ${replicaName(to)}`,
   ),
   "leader-seen": notable<{ leader: number | null; term: number }>("election", ({ leader, term }) => {
     if (leader === null) return "knows no leader: orders wait";
-    return `sends orders to ${replica(leader)}, the leader of term ${term}`;
+    return `sends orders to ${replicaName(leader)}, the leader of term ${term}`;
   }),
   "entries-committed": quiet<Commit>("replication", ({ position, ...range }) => {
     return `committed ${entryRange(range)}, position ${position}`;
   }),
-  "suffix-truncated": notable<Entries>("replication", (range) => {
+  "suffix-truncated": notable<EntryRange>("replication", (range) => {
     return `discards ${entryRange(range)}: never committed, and different from the leader's log`;
   }),
   /** The group's members have changed, according to this replica's log. */
@@ -118,8 +118,11 @@ export const processEvents = {
   }),
   /** The replica's log or store was lost or is damaged, and its remains were quarantined. */
   "recovery-started": bad("recovery", recoveryText, "warn"),
-  "recovery-finished": good<Recovery>("recovery", ({ what }) => `has recovered its ${database[what]}`),
-  /** The replica has lost its own count of incarnations. It exits, and its next start uses a higher one. */
+  "recovery-finished": good<Recovery>("recovery", ({ what }) => `has recovered its ${storageNames[what]}`),
+  /**
+   * The replica has lost its own count of incarnations. It exits, and its next start uses a higher one. In this released
+   * name, `life` means incarnation.
+   */
   "life-outlived": notable("recovery", "restarting: peers have seen a newer incarnation"),
   "snapshot-started": notable<Snapshot>("recovery", ({ from, position }) => {
     return `copies a snapshot at position ${position} from ${from}`;

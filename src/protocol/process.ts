@@ -103,8 +103,8 @@ export interface FrontendConfig {
   /** How long a client's idle connection stays open. */
   readonly keepAliveMs?: number;
   /**
-   * The number of replies that the front-end caches. With 0 it has no cache and requests no lease. If unset, the cache
-   * is limited by memory.
+   * The number of replies that the front-end caches. With 0 it has no cache, and requests a lease only once a read
+   * needs one. If unset, the cache is limited by memory.
    */
   readonly cache?: number | undefined;
   /** The market's definition, without its items. */
@@ -262,7 +262,10 @@ export interface ClusterStatus {
     readonly up: boolean;
     /** For an order replica, its role in the group according to the leader's log, or `none` if it is not a member. */
     readonly membership?: "voter" | "learner" | "none";
-    /** `paused`: stopped by SIGSTOP; `failed`: not restarted, because its start cannot succeed or failed several times. */
+    /**
+     * The process's lifecycle state; `life` is its released name. `paused`: stopped by SIGSTOP; `failed`: not restarted,
+     * because its start cannot succeed or failed several times.
+     */
     readonly life: "starting" | "ready" | "paused" | "down" | "failed";
     /** Why the process has failed, and what to do. */
     readonly failure?: string;
@@ -434,7 +437,7 @@ export interface ProcessHost {
   fatal(error: unknown): void;
 }
 
-/** What `startOrder`, `startCatalog` and `startFrontend` resolve to once the process is ready. */
+/** What `startOrderReplica`, `startCatalog` and `startFrontend` resolve to once the process is ready. */
 export interface RunningProcess {
   status(): ProcessStatus;
   /** The metrics of this role, besides those that every process has. */

@@ -15,14 +15,15 @@ export interface Deployment {
   readonly isRunning?: boolean;
 }
 
-export interface Rebuild extends Deployment {
+export interface RebuildOptions extends Deployment {
   /** The directory of a log that was never compacted. */
-  readonly wholeLog?: string | undefined;
+  readonly uncompactedLog?: string | undefined;
   /** A replica whose rows may all be intact, so that a backup of it is worth trying. */
-  readonly readable?: string | undefined;
+  readonly readableReplica?: string | undefined;
 }
 
-const asBefore = "Run them as the market's user, and give `up` its other flags and BAZAAR_TOKEN as before.";
+const howToRunCommands =
+  "Run these commands as the market's user, and give `up` its other flags and BAZAAR_TOKEN as before.";
 
 export function upCommand({ data, archive, isStandalone }: Deployment): string {
   const archived = archive === undefined ? "" : ` --archive ${shellWord(archive)}`;
@@ -38,9 +39,9 @@ const rescueFile = ({ data }: Deployment): string => shellWord(`${data}/rescue.b
 const backupCommand = (market: Deployment, name: string): string =>
   `bazaar backup ${rescueFile(market)} --force --from ${name} --data ${shellWord(market.data)}`;
 
-function whileStopped({ data, isRunning }: Deployment, commands: readonly string[]): readonly string[] {
+function offlineSteps({ data, isRunning }: Deployment, commands: readonly string[]): readonly string[] {
   const down = isRunning ? [`bazaar down --data ${shellWord(data)}`] : [];
-  return [...[...down, ...commands].map((command) => `    ${command}`), asBefore];
+  return [...[...down, ...commands].map((command) => `    ${command}`), howToRunCommands];
 }
 
 /**
@@ -54,7 +55,7 @@ export function rescueSteps(
   const data = `${market.data}/restored`;
   const log = market.isOnEngine ? ' --log "$NEW_LOG"' : "";
   const source = "source" in from ? from.source : rescueFile(market);
-  return whileStopped(market, [
+  return offlineSteps(market, [
     ...("replica" in from ? [backupCommand(market, from.replica)] : []),
     `bazaar restore ${source} --data ${shellWord(data)}${log}${market.isStandalone ? " --orders 1" : ""}`,
     upCommand({ ...market, data }) + log,
@@ -62,30 +63,33 @@ export function rescueSteps(
 }
 
 /** Returns the instructions for recovering from a lost database with `restore --keep-log`. */
-export function rebuildSteps(market: Rebuild): readonly string[] {
-  const { data, archive, wholeLog, readable, isOnEngine } = market;
+export function rebuildSteps(market: RebuildOptions): readonly string[] {
+  const { data, archive, uncompactedLog, readableReplica, isOnEngine } = market;
   const log = isOnEngine ? ' --log "$LOG"' : "";
   const steps = (source: string, ...preparation: string[]): readonly string[] => [
-    ...whileStopped(market, [
+    ...offlineSteps(market, [
       ...preparation,
       `bazaar restore ${source} --keep-log --data ${shellWord(data)}${log}`,
       upCommand(market) + log,
     ]),
     ...(isOnEngine ? ["LOG is the engine's address."] : []),
   ];
-  const keeps = "This keeps the orders that are in the log:";
-  if (wholeLog !== undefined)
-    return ["Rebuild the database from the log, which was never compacted:", ...steps(shellWord(wholeLog))];
-  if (archive !== undefined)
-    return [`Rebuild the database from the archive. ${keeps}`, ...steps(shellWord(archive))];
-  if (readable === undefined)
+  const keepsOrdersNote = "This keeps the orders that are in the log:";
+  if (uncompactedLog !== undefined)
     return [
-      `Set BACKUP to your newest backup, and rebuild the database from it. ${keeps}`,
+      "Rebuild the database from the log, which was never compacted:",
+      ...steps(shellWord(uncompactedLog)),
+    ];
+  if (archive !== undefined)
+    return [`Rebuild the database from the archive. ${keepsOrdersNote}`, ...steps(shellWord(archive))];
+  if (readableReplica === undefined)
+    return [
+      `Set BACKUP to your newest backup, and rebuild the database from it. ${keepsOrdersNote}`,
       ...steps('"$BACKUP"'),
     ];
   return [
-    `Rebuild the database from the rows of ${readable}. ${keeps}`,
-    ...steps(rescueFile(market), backupCommand(market, readable)),
+    `Rebuild the database from the rows of ${readableReplica}. ${keepsOrdersNote}`,
+    ...steps(rescueFile(market), backupCommand(market, readableReplica)),
     "`backup` fails if a row is damaged. Then give `restore` your newest backup instead.",
   ];
 }

@@ -28,7 +28,7 @@ export function excerpt<T, Shown>(all: readonly T[], show: (element: T) => Shown
   return { first: all.slice(0, excerptLength).map(show), more: Math.max(0, all.length - excerptLength) };
 }
 
-function listed<T>({ first, more }: Excerpt<T>, text: (element: T) => string): string {
+function formatExcerpt<T>({ first, more }: Excerpt<T>, text: (element: T) => string): string {
   const texts = [...first.map(text), ...(more > 0 ? [`${more} more`] : [])];
   return texts.length > 1 ? `${texts.slice(0, -1).join(", ")} and ${texts.at(-1)}` : texts.join();
 }
@@ -39,21 +39,21 @@ export interface ItemUnits {
 }
 
 /** What a read of items has found. */
-export type Found = ItemUnits | { readonly listed: number; readonly topic?: string | undefined };
+export type ReadSummary = ItemUnits | { readonly listed: number; readonly topic?: string | undefined };
 
-function nameOf(found: Found): string {
+function summaryText(found: ReadSummary): string {
   if ("name" in found) return `"${found.name}"`;
   const items = count(found.listed, "item");
   return found.topic === undefined ? `a list of ${items}` : `the topic "${found.topic}" (${items})`;
 }
 
-const withStock = (found: Found): string =>
-  "name" in found ? `${nameOf(found)} (${found.quantity} in stock)` : nameOf(found);
+const summaryTextWithStock = (found: ReadSummary): string =>
+  "name" in found ? `${summaryText(found)} (${found.quantity} in stock)` : summaryText(found);
 
 interface ItemsRead {
   readonly cache: "hit" | "miss" | "bypass";
   /** The result of the read. Absent if the item does not exist. */
-  readonly found?: Found | undefined;
+  readonly found?: ReadSummary | undefined;
   /** The process that answered the read. Absent if the leader pushed the item. */
   readonly from?: string | undefined;
 }
@@ -62,11 +62,11 @@ function itemsReadText({ cache, found, from = "the leader" }: ItemsRead): string
   const outcome = cache === "bypass" ? "cache not used" : `cache ${cache.toUpperCase()}`;
   if (found === undefined) return `${outcome}: asks ${from}, which knows no such item`;
   return cache === "hit"
-    ? `${outcome}: ${withStock(found)}`
-    : `${outcome}: gets ${withStock(found)} from ${from}`;
+    ? `${outcome}: ${summaryTextWithStock(found)}`
+    : `${outcome}: gets ${summaryTextWithStock(found)} from ${from}`;
 }
 
-interface Appended {
+interface EntryAppended {
   /** `buy` or `sell` for an order, and otherwise the kind of the command. */
   readonly action: string;
   /** The command's order lines. A line has no name if its item does not exist. */
@@ -77,8 +77,8 @@ interface Appended {
   readonly commands: number;
 }
 
-function appendedText({ action, lines, entry, commands }: Appended): string {
-  const units = listed(
+function appendedText({ action, lines, entry, commands }: EntryAppended): string {
+  const units = formatExcerpt(
     lines,
     ({ name, quantity }) => `${quantity} of ${name ? `"${name}"` : "an unknown item"}`,
   );
@@ -86,7 +86,7 @@ function appendedText({ action, lines, entry, commands }: Appended): string {
   return `appends entry ${entry} to the log: ${`${action} ${units}`.trim()}${others}`;
 }
 
-interface Applied {
+interface EntryApplied {
   readonly entry: number;
   /** The kind of the reply. */
   readonly outcome: string;
@@ -94,14 +94,14 @@ interface Applied {
   readonly order?: number | undefined;
 }
 
-function appliedText({ entry, outcome, reason, order }: Applied): string {
+function appliedText({ entry, outcome, reason, order }: EntryApplied): string {
   const start = `commits entry ${entry} and applies it`;
   if (outcome === "replayed") return `${start}: the request was decided before, and gets the same answer`;
   if (reason !== undefined) return `${start}: refused (${reason})`;
   return `${start}: ${order === undefined ? outcome : `order ${order} ${outcome}`}`;
 }
 
-interface Answered {
+interface RequestAnswered {
   /** The method, with the pattern of the route if there is one. */
   readonly route: string;
   readonly status: number;
@@ -114,7 +114,7 @@ export const traceId = (frontend: string, number: number): string => `${frontend
 /** `request` is a `traceId`. */
 type Step<Fields = unknown> = Fields & { readonly request: string };
 
-const answered: EventKind<Step<Answered>> = {
+const answered: EventKind<Step<RequestAnswered>> = {
   topic: requestTopic,
   tone: ({ status, reason }) => (status >= 500 ? "bad" : reason === undefined ? "good" : "notable"),
   text: ({ status, reason }) => `answers ${status}${reason === undefined ? "" : ` (${reason})`}`,
@@ -124,8 +124,8 @@ const answered: EventKind<Step<Answered>> = {
 const steps = {
   "request-received": quiet<Step>(requestTopic, "receives the request"),
   "items-read": notable<Step<ItemsRead>>(requestTopic, itemsReadText),
-  "cache-evicted": notable<Step<{ replies: Excerpt<Found> }>>(requestTopic, ({ replies }) => {
-    return `cache full: evicts ${listed(replies, nameOf)}, the least recently used`;
+  "cache-evicted": notable<Step<{ replies: Excerpt<ReadSummary> }>>(requestTopic, ({ replies }) => {
+    return `cache full: evicts ${formatExcerpt(replies, summaryText)}, the least recently used`;
   }),
   "row-read": notable<Step<{ what: string; from: string; exists: boolean }>>(
     requestTopic,
@@ -140,7 +140,7 @@ const steps = {
   "command-sent": quiet<Step<{ to: string; isRepeated: boolean }>>(requestTopic, ({ to, isRepeated }) => {
     return `${isRepeated ? "resends" : "sends"} the request to the leader, ${to}${isRepeated ? ", with the same id" : ""}`;
   }),
-  "entry-appended": quiet<Step<Appended>>(requestTopic, appendedText),
+  "entry-appended": quiet<Step<EntryAppended>>(requestTopic, appendedText),
   /** The leader reports this event for itself and for each `follower`. */
   "entry-stored": quiet<Step<{ entry: number; follower?: string | undefined }>>(
     requestTopic,
@@ -150,27 +150,27 @@ const steps = {
         : `gets the acknowledgement of ${follower}: entry ${entry} is on its disk`;
     },
   ),
-  "entry-applied": good<Step<Applied>>(requestTopic, appliedText),
+  "entry-applied": good<Step<EntryApplied>>(requestTopic, appliedText),
   "request-answered": answered,
 };
 
 /** What the entry that ends at `position` has done to a front-end's cache. */
-type CacheChange = { position: number; replies: Excerpt<Found> };
+type CacheChange = { position: number; replies: Excerpt<ReadSummary> };
 
 export const requestEvents = {
   ...steps,
   "cache-invalidated": notable<CacheChange>(requestTopic, ({ replies }) => {
-    return `invalidation: drops ${listed(replies, nameOf)} from its cache`;
+    return `invalidation: drops ${formatExcerpt(replies, summaryText)} from its cache`;
   }),
   "cache-refilled": quiet<CacheChange>(requestTopic, ({ replies }) => {
-    return `caches ${listed(replies, withStock)}, pushed by the leader`;
+    return `caches ${formatExcerpt(replies, summaryTextWithStock)}, pushed by the leader`;
   }),
   "cache-emptied": notable(
     requestTopic,
     "empties its cache: an entry may change any item, as an import does",
   ),
   "items-restocked": good<{ items: Excerpt<ItemUnits> }>(requestTopic, ({ items }) => {
-    return `restocks ${listed(items, ({ name, quantity }) => `"${name}" with ${count(quantity, "unit")}`)}`;
+    return `restocks ${formatExcerpt(items, ({ name, quantity }) => `"${name}" with ${count(quantity, "unit")}`)}`;
   }),
   "requests-skipped": notable<{ skipped: number; perSecond: number }>(
     requestTopic,

@@ -35,7 +35,7 @@ export function isLostPosition(restorations: readonly Restoration[], position: n
 }
 
 /** Whether a lost order may have had this number, and a new one may get it. */
-export function mayBeReused(restorations: readonly Restoration[], order: number): boolean {
+export function orderNumberMayBeReused(restorations: readonly Restoration[], order: number): boolean {
   const restoration = restorationOfOrder(restorations, order);
   return restoration !== undefined && order >= (restoration.nextOrder ?? 0);
 }

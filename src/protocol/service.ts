@@ -75,7 +75,7 @@ export type ReadReply =
   | { readonly kind: "failed"; readonly correlationId: number; readonly code: FailureCode };
 
 /** A value of the field `more` on the wire: the field `next` follows. */
-const withNext = 2;
+const moreWithNext = 2;
 
 const readReply: Codec<ReadReply> = {
   write: (body, reply) => {
@@ -87,7 +87,7 @@ const readReply: Codec<ReadReply> = {
     }
     body.u8(0);
     body.varint(reply.position);
-    body.u8(reply.next === undefined ? Number(reply.more) : withNext);
+    body.u8(reply.next === undefined ? Number(reply.more) : moreWithNext);
     if (reply.next !== undefined) body.varint(reply.next);
     body.bytes(reply.rows);
   },
@@ -96,7 +96,7 @@ const readReply: Codec<ReadReply> = {
     if (body.u8() !== 0) return { kind: "failed", correlationId, code: failureCode.read(body) };
     const at = position(body.varint());
     const more = body.u8();
-    const next = more === withNext ? { next: body.varint() } : {};
+    const next = more === moreWithNext ? { next: body.varint() } : {};
     return { kind: "rows", correlationId, position: at, more: more !== 0, ...next, rows: body.bytes() };
   },
 };
@@ -116,8 +116,8 @@ export type GateNotice = Described<typeof gateNotice>;
 export const openGate: GateNotice = { changed: 0, level: 0, rules: 1 };
 
 /** Returns the newer of two notices. A replica that lags may send an outdated one. */
-export const newerGate = (known: GateNotice, told = openGate): GateNotice =>
-  told.changed > known.changed ? told : known;
+export const newerGate = (known: GateNotice, received = openGate): GateNotice =>
+  received.changed > known.changed ? received : known;
 
 /** The leader's id, encoded as 0 if no leader is known. */
 const knownLeader: Codec<ReplicaId | undefined> = {

@@ -7,7 +7,7 @@ import type { ProcessEvent } from "./process.ts";
 import { processEvents } from "./process-events.ts";
 import { requestEvents } from "./request-events.ts";
 
-interface Exit {
+interface ProcessExit {
   readonly code: number | null;
   readonly signal: string | null;
   /** Whether the exit was requested: by `kill --stay-down`, `down` or Ctrl-C. */
@@ -16,7 +16,7 @@ interface Exit {
   readonly restartInMs: number | null;
 }
 
-const exited: EventKind<Exit> = {
+const exited: EventKind<ProcessExit> = {
   topic: "processes",
   tone: ({ wanted }) => (wanted ? "quiet" : "bad"),
   level: ({ wanted }) => (wanted ? "info" : "warn"),

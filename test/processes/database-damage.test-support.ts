@@ -78,7 +78,7 @@ export async function surviveDatabaseDamage(
     isNoticed ? ["store"] : [],
   );
   if (finished !== undefined) {
-    assert.match(reports[0]?.reason ?? "", /orders\.sqlite.*\. It was set aside as .*\.set-aside-\d/);
+    assert.match(reports[0]?.reason ?? "", /orders\.sqlite.*\. It was quarantined as .*\.set-aside-\d/);
     assert.equal((await finished).what, "store");
   }
   assert.equal(timeline.of(victim, "snapshot-installed").length - copied, copies);

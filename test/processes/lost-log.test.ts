@@ -95,7 +95,7 @@ test("after etcd has lost its data, no new or emptied replica bootstraps the mar
   const nothing = await b.run("backup", b.file("empty.backup"), "--from", "order-11");
   assert.equal(nothing.code, 1);
   assert.match(nothing.stderr, /cannot be backed up: the store is empty\n.*another replica/);
-  await assert.rejects(joinMarket(t, "c", etcd.url(), secretOf(a)), /do not create it anew/);
+  await assert.rejects(joinMarket(t, "c", etcd.url(), secretOf(a)), /do not create it again/);
 
   await b.stop();
   const second = `${etcd.url()}/second`;
@@ -182,7 +182,7 @@ test("an outdated copy of the only replica's directory is refused, and its datab
   await replaceBy(market.file("older"));
   assert.match(
     await failureOf(market, "order-1"),
-    /but the market had reached position \d+: it was replaced by an older copy/,
+    /but the market had reached position \d+: the log was replaced by an older copy/,
   );
   await assertSellsNothing(market);
   assert.match(

@@ -153,7 +153,7 @@ test("check --deep identifies a replica with an altered order, and repair rebuil
   await market.untilHealthy();
   const wrong = await market.differences("--deep");
   assert.match(wrong, /^check ended with 3/);
-  assert.match(wrong, new RegExp(`^${victim} differs: \`repair ${victim}\` sets its database aside`, "m"));
+  assert.match(wrong, new RegExp(`^${victim} differs: \`repair ${victim}\` quarantines its database`, "m"));
   assert.equal(wrong.match(/differs:/g)?.length, 1, wrong);
 
   const repaired = await succeed(market, "repair", victim);
@@ -197,7 +197,7 @@ fullTest(
       assert.equal((await second).reason, reason);
       await eventually(`${victim} to say so`, async () => {
         const { state, recovering = "" } = await market.process(victim);
-        return state === "recovering" && /database was set aside/.test(recovering);
+        return state === "recovering" && /database was quarantined/.test(recovering);
       });
       assert.equal(timeline.of(victim, "recovery-finished").length, finished);
     } finally {
@@ -277,7 +277,7 @@ for (const [name, index] of [
     assert.equal(what, "log");
     assert.match(reason, /^The write-ahead log is damaged in segment-/);
     assert.equal((await recovered).what, "log");
-    const [, kept = ""] = /set aside as (\S+)\.$/.exec(reason) ?? [];
+    const [, kept = ""] = /quarantined in (\S+)\.$/.exec(reason) ?? [];
     assert.ok(readFileSync(join(kept, basename(segment.path))).equals(damaged), "it is kept as it was");
     await assertReplicasAgree(market, ledger);
   });

@@ -51,7 +51,7 @@ export class CourseSystem {
       await Promise.all([...system.#running.keys()].map((name) => system.stop(name)));
       await rm(folder, { recursive: true, force: true });
     });
-    const orders = [1, 2, 3].map((id) => system.startOrder(id));
+    const orders = [1, 2, 3].map((id) => system.startOrderReplica(id));
     await Promise.all([system.startCatalog(), ...orders]);
     const reached = { orders: system.orders, catalog: system.address("catalog-1") };
     const own = { name: "frontend-1", id: 1, listen: system.address("frontend-1") };
@@ -98,7 +98,7 @@ export class CourseSystem {
     this.#running.set(name, await startCourseCatalog({ ...config, market: this.#market }));
   }
 
-  async startOrder(id: number): Promise<void> {
+  async startOrderReplica(id: number): Promise<void> {
     const name = `order-${id}`;
     const where = {
       orders: this.orders,

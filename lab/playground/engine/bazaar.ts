@@ -3,7 +3,7 @@ import { present } from "../../../src/lib/assert.ts";
 import { startCatalog } from "../../../src/processes/catalog/main.ts";
 import { startFrontend } from "../../../src/processes/frontend/main.ts";
 import { formatReplica } from "../../../src/processes/replica/format-replica.ts";
-import { startOrder } from "../../../src/processes/replica/main.ts";
+import { startOrderReplica } from "../../../src/processes/replica/main.ts";
 import type { ProcessEvent, ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
 import { entryRange } from "../../../src/protocol/process-events.ts";
 import { leaseTimes } from "../../../src/replication/raft/lease-times.ts";
@@ -79,7 +79,7 @@ export class Bazaar implements Implementation {
     const isCommonStart = !this.#started.has(name);
     this.#started.add(name);
     disk.start();
-    return startOrder(
+    return startOrderReplica(
       { role, ...common, ...logSizes, directory: disk.directory, isCommonStart, market },
       host,
     );

@@ -14,7 +14,7 @@ import type {
 import { startCatalog } from "../../../src/processes/catalog/main.ts";
 import { startFrontend } from "../../../src/processes/frontend/main.ts";
 import { formatReplica } from "../../../src/processes/replica/format-replica.ts";
-import { startOrder } from "../../../src/processes/replica/main.ts";
+import { startOrderReplica } from "../../../src/processes/replica/main.ts";
 import type { ProcessEvent, ProcessHost, ProcessStatus } from "../../../src/protocol/process.ts";
 import type { GroupMember } from "../../../src/protocol/process-events.ts";
 import { bootstrapLog } from "../../../src/replication/external/bootstrap-log.ts";
@@ -313,7 +313,7 @@ export class SimCluster implements SimulatedSystem {
     const process = this.#newProcess(self, (host) => {
       const place = { name, id, cluster: simulatedCluster, orders: this.#addresses, directory: `/${name}` };
       const engine = this.hasEngine ? { engine: "etcd://simulated" } : {};
-      return startOrder({ role: "order", ...place, ...this.#log, ...limits, ...engine, market }, host);
+      return startOrderReplica({ role: "order", ...place, ...this.#log, ...limits, ...engine, market }, host);
     });
     return new OrderReplica(self, process);
   }

@@ -141,7 +141,7 @@ export function route<
     const proceed = (body: unknown): void => {
       const early = unsupported(context.replicas.rules, since);
       if (early !== undefined) return reject(http, early);
-      if (changes !== undefined) http.peer?.spare?.();
+      if (changes !== undefined) http.peer?.protectFromEviction?.();
       const call = {
         http,
         context,

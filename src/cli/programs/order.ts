@@ -1,5 +1,5 @@
 /** The entry point of an order replica process. */
-import { startOrder } from "../../processes/replica/main.ts";
+import { startOrderReplica } from "../../processes/replica/main.ts";
 import { runRole } from "./run-role.ts";
 
-runRole("order", startOrder);
+runRole("order", startOrderReplica);

@@ -1,7 +1,7 @@
 /** The roles of a standalone market, which `up` loads into its own process. */
 import { linkInMemory } from "../../lib/net/memory-link.ts";
 import { startFrontend } from "../../processes/frontend/main.ts";
-import { startOrder } from "../../processes/replica/main.ts";
+import { startOrderReplica } from "../../processes/replica/main.ts";
 import { InlineChild } from "../../processes/supervisor/children/inline-child.ts";
 import type { StartInline } from "../../processes/supervisor/children/layout.ts";
 import { roleStarter } from "./run-role.ts";
@@ -10,5 +10,5 @@ export const startInline: StartInline = (plan, directory) => {
   if (plan.role === "frontend")
     return new InlineChild(roleStarter("frontend", startFrontend), plan, directory);
   linkInMemory(plan);
-  return new InlineChild(roleStarter("order", startOrder), plan, directory);
+  return new InlineChild(roleStarter("order", startOrderReplica), plan, directory);
 };

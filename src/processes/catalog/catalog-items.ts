@@ -72,43 +72,43 @@ export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void 
   for (const row of rows) {
     const { id, name, title, topic, sku, terms, priceMinor, quantity, held, volume, supplied, changed } = row;
     const { links, places } = row;
-    const known = table.items[id - 1];
-    if (known === undefined) {
+    const existing = table.items[id - 1];
+    if (existing === undefined) {
       addRow(table, row);
       continue;
     }
-    setName(table, known, name);
-    setTexts(table, known, { title, topic });
-    setSku(table, known, sku);
-    setLinks(table, known, links);
-    known.places = places;
-    known.priceMinor = priceMinor;
-    known.terms = terms;
-    known.quantity = quantity;
-    known.held = held;
-    known.volume = volume;
-    known.supplied = supplied;
-    known.writtenOff = row.writtenOff;
-    known.committed = row.committed;
-    known.changed = changed;
+    setName(table, existing, name);
+    setTexts(table, existing, { title, topic });
+    setSku(table, existing, sku);
+    setLinks(table, existing, links);
+    existing.places = places;
+    existing.priceMinor = priceMinor;
+    existing.terms = terms;
+    existing.quantity = quantity;
+    existing.held = held;
+    existing.volume = volume;
+    existing.supplied = supplied;
+    existing.writtenOff = row.writtenOff;
+    existing.committed = row.committed;
+    existing.changed = changed;
   }
 }
 
 /** Checks that item names are unique after the update. An item may take a name that another item gives up in the same update. */
 function checkNames({ items, itemsByName }: CatalogItems, rows: readonly ItemRow[]): void {
-  const named = new Map<string, ItemId>();
+  const newNames = new Map<string, ItemId>();
   const renamed = new Set<ItemId>();
   let next = items.length + 1;
   for (const { id, name } of rows) {
-    const known = items[id - 1];
-    if (known?.name === name) continue;
-    if (known !== undefined) renamed.add(id);
+    const existing = items[id - 1];
+    if (existing?.name === name) continue;
+    if (existing !== undefined) renamed.add(id);
     else if (id !== next++) throw new DecodeError(`item ${id} does not follow item ${next - 2}`);
     const folded = foldName(name);
-    if (named.has(folded)) throw new DecodeError(`two items are named ${name}`);
-    named.set(folded, id);
+    if (newNames.has(folded)) throw new DecodeError(`two items are named ${name}`);
+    newNames.set(folded, id);
   }
-  for (const [folded, id] of named) {
+  for (const [folded, id] of newNames) {
     const holder = itemsByName.get(folded);
     if (holder !== undefined && holder.id !== id && !renamed.has(holder.id))
       throw new DecodeError(`two items are named ${holder.name}`);

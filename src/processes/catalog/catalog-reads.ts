@@ -43,10 +43,10 @@ const unmatchable = "\uffff";
 export function buildSearchIndex(host: CatalogReadHost): void {
   const task = runQuery(host, { kind: "items", q: unmatchable, after: 0, limit: 1 });
   if (typeof task !== "function") return;
-  const nobody = { reply: () => {}, isDisconnected: false, isBacklogged: false };
+  const nullRequester = { reply: () => {}, isDisconnected: false, isBacklogged: false };
   const { applied, lists } = host;
   lists.add({
-    requester: nobody,
+    requester: nullRequester,
     correlationId: 0,
     receivedMs: Number.POSITIVE_INFINITY,
     task,
@@ -56,5 +56,5 @@ export function buildSearchIndex(host: CatalogReadHost): void {
 
 export function runQuery(host: CatalogReadHost, query: Query): Page | Promise<Page> | ListTask {
   if (isItemQuery(query)) return queryItems(() => host.items, catalogRow, query);
-  return Promise.reject(new OperatingFailure("not-leader", "A catalog has only items."));
+  return Promise.reject(new OperatingFailure("not-leader", "A catalog answers only queries about items."));
 }

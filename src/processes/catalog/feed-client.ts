@@ -15,11 +15,11 @@ import { newerGate, openGate, serviceFrames } from "../../protocol/service.ts";
 import { FeedDecoder } from "./feed-decoder.ts";
 import {
   changeReplicas,
+  createFeedFollower,
   type FeedDecision,
   type FeedFollower,
   type FeedInput,
   type FeedState,
-  feedFollower,
   step,
 } from "./feed-follower.ts";
 
@@ -46,10 +46,10 @@ export class FeedClient {
   readonly #options: FeedClientOptions;
   #orders: readonly ServiceAddress[];
   readonly #follower: FeedFollower;
-  readonly #frames: FeedDecoder;
-  readonly #clock: NodeJS.Timeout;
+  readonly #decoder: FeedDecoder;
+  readonly #silenceTimer: NodeJS.Timeout;
   #dialer: Dialer | undefined;
-  #pause: NodeJS.Timeout | undefined;
+  #redialTimer: NodeJS.Timeout | undefined;
   /** The highest position that a reader has waited for. */
   #awaited = position(0);
   /** Whether the replica on the current connection has requested reports of `#awaited`. */
@@ -59,18 +59,18 @@ export class FeedClient {
     const { orders, first, silenceMs } = options;
     this.#options = options;
     this.#orders = orders;
-    this.#follower = feedFollower(orders.length, first, silenceMs);
-    this.#frames = new FeedDecoder(
+    this.#follower = createFeedFollower(orders.length, first, silenceMs);
+    this.#decoder = new FeedDecoder(
       (input) => this.#step(input),
       (error) => {
         if (!(error instanceof DecodeError)) throw error;
-        this.#frames.clear();
+        this.#decoder.clear();
         this.#dialer?.reset();
       },
     );
     const everyMs = silenceMs / checksPerSilence;
     let checkedMs = performance.now();
-    this.#clock = setInterval(() => {
+    this.#silenceTimer = setInterval(() => {
       const now = performance.now();
       // Cap the elapsed time: a pause of this process must not count as silence of the replica.
       const ms = Math.min(now - checkedMs, 2 * everyMs);
@@ -81,10 +81,10 @@ export class FeedClient {
   }
 
   close(): void {
-    clearInterval(this.#clock);
-    clearTimeout(this.#pause);
+    clearInterval(this.#silenceTimer);
+    clearTimeout(this.#redialTimer);
     this.#dialer?.close();
-    this.#frames.clear();
+    this.#decoder.clear();
   }
 
   get #replica(): ServiceAddress {
@@ -128,9 +128,9 @@ export class FeedClient {
   #receive(kind: number, body: ByteReader): void {
     switch (kind) {
       case serviceFrames.feedItems.kind:
-        return this.#frames.add({ kind: "items", part: serviceFrames.feedItems.read(body) });
+        return this.#decoder.add({ kind: "items", part: serviceFrames.feedItems.read(body) });
       case serviceFrames.change.kind:
-        return this.#frames.add({ kind: "change", change: serviceFrames.change.read(body) });
+        return this.#decoder.add({ kind: "change", change: serviceFrames.change.read(body) });
       case serviceFrames.reportAwaited.kind:
         this.#reportsAwaited = true;
         return this.#reportAwaited();
@@ -138,7 +138,7 @@ export class FeedClient {
         this.gate = newerGate(this.gate, serviceFrames.leadership.read(body).gate);
         return;
       default:
-        throw new DecodeError(`a replica sent a catalog a frame of kind ${kind}`);
+        throw new DecodeError(`a replica sent an unexpected frame of kind ${kind}`);
     }
   }
 
@@ -155,10 +155,10 @@ export class FeedClient {
         return;
       case "follow":
         this.#dialer?.close();
-        this.#frames.clear();
-        clearTimeout(this.#pause);
+        this.#decoder.clear();
+        clearTimeout(this.#redialTimer);
         if (decision.afterMs === 0) this.#dial();
-        else this.#pause = setTimeout(() => this.#dial(), decision.afterMs);
+        else this.#redialTimer = setTimeout(() => this.#dial(), decision.afterMs);
     }
   }
 }

@@ -3,15 +3,15 @@ import { test } from "node:test";
 import { DecodeError } from "../../lib/bytes.ts";
 import { logIndex, position } from "../../lib/units.ts";
 import { FeedDecoder } from "./feed-decoder.ts";
-import { strangeRows } from "./history.test-support.ts";
+import { madeUpRows } from "./history.test-support.ts";
 
-const many = 7_000;
+const largeRowCount = 7_000;
 const rowsOf = (count: number): Uint8Array =>
-  strangeRows(...Array.from({ length: count }, (_, i) => [i + 1, `Item ${i + 1}`] as const));
-const manyRows = rowsOf(many);
+  madeUpRows(...Array.from({ length: count }, (_, i) => [i + 1, `Item ${i + 1}`] as const));
+const manyRows = rowsOf(largeRowCount);
 const at = (index: number) => ({ index: logIndex(index), position: position(index) });
 
-function newFrames() {
+function createDecoder() {
   const taken: [kind: string, rows: number, last?: boolean][] = [];
   const failed: unknown[] = [];
   const frames = new FeedDecoder(
@@ -26,7 +26,7 @@ function newFrames() {
 }
 
 test("a short frame is decoded at once; a long one is delivered in parts, and later frames wait for it", async () => {
-  const { frames, taken, turn } = newFrames();
+  const { frames, taken, turn } = createDecoder();
   frames.add({ kind: "change", change: { ...at(1), rows: rowsOf(2) } });
   assert.deepEqual(taken, [["change", 2]]);
   frames.add({ kind: "items", part: { ...at(2), last: true, rows: manyRows } });
@@ -37,7 +37,7 @@ test("a short frame is decoded at once; a long one is delivered in parts, and la
   const parts = taken.slice(1, -1);
   assert.equal(
     parts.reduce((sum, [, rows]) => sum + rows, 0),
-    many,
+    largeRowCount,
   );
   assert.deepEqual(
     parts.map(([, , last]) => last),
@@ -46,16 +46,16 @@ test("a short frame is decoded at once; a long one is delivered in parts, and la
 });
 
 test("a long change is decoded over several turns and delivered as a whole", async () => {
-  const { frames, taken, turn } = newFrames();
+  const { frames, taken, turn } = createDecoder();
   frames.add({ kind: "change", change: { ...at(1), rows: manyRows } });
   let turns = 0;
   for (; taken.length === 0 && turns < 9; turns++) await turn();
   assert.ok(turns > 1);
-  assert.deepEqual(taken, [["change", many]]);
+  assert.deepEqual(taken, [["change", largeRowCount]]);
 });
 
 test("queued frames are dropped when the catalog leaves a feed", async () => {
-  const { frames, taken, turn } = newFrames();
+  const { frames, taken, turn } = createDecoder();
   frames.add({ kind: "change", change: { ...at(1), rows: manyRows } });
   frames.clear();
   frames.add({ kind: "change", change: { ...at(7), rows: rowsOf(3) } });
@@ -64,7 +64,7 @@ test("queued frames are dropped when the catalog leaves a feed", async () => {
 });
 
 test("an error is reported in the turn in which the malformed rows are read", async () => {
-  const { frames, failed, turn } = newFrames();
+  const { frames, failed, turn } = createDecoder();
   const cut = (rows: Uint8Array): Uint8Array => rows.subarray(0, -1);
   assert.throws(
     () => frames.add({ kind: "change", change: { ...at(1), rows: cut(rowsOf(2)) } }),

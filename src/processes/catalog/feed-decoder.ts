@@ -19,22 +19,23 @@ const rowsPerTurn = 2_000;
 /** Reads a count-prefixed sequence of encoded rows. */
 class RowReader {
   readonly #reader: ByteReader;
-  #left: number;
+  #remainingRows: number;
 
   constructor(rows: Uint8Array) {
     this.#reader = new ByteReader(rows);
-    this.#left = this.#reader.varint();
+    this.#remainingRows = this.#reader.varint();
   }
 
   get isDone(): boolean {
-    return this.#left === 0;
+    return this.#remainingRows === 0;
   }
 
   /** Reads up to `count` further rows. Throws `DecodeError` if they are malformed. */
   read(count: number): ItemRow[] {
     const rows: ItemRow[] = [];
-    for (let i = Math.min(count, this.#left); i > 0; i--) rows.push(itemsTable.row.read(this.#reader));
-    this.#left -= rows.length;
+    for (let i = Math.min(count, this.#remainingRows); i > 0; i--)
+      rows.push(itemsTable.row.read(this.#reader));
+    this.#remainingRows -= rows.length;
     if (this.isDone) this.#reader.end();
     return rows;
   }
@@ -72,16 +73,16 @@ export class FeedDecoder {
   }
 
   #decode(): void {
-    let left = rowsPerTurn;
+    let rowBudget = rowsPerTurn;
     for (let [frame] = this.#queued; frame !== undefined; [frame] = this.#queued) {
-      if (left === 0) {
+      if (rowBudget === 0) {
         this.#decodeLater();
         return;
       }
       this.#reader ??= new RowReader(frame.kind === "items" ? frame.part.rows : frame.change.rows);
       const reader = this.#reader;
-      const rows = reader.read(left);
-      left -= rows.length;
+      const rows = reader.read(rowBudget);
+      rowBudget -= rows.length;
       if (reader.isDone) {
         this.#queued.shift();
         this.#reader = undefined;

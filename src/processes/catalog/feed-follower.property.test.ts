@@ -12,7 +12,13 @@ import { latestRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/bytes.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
-import { type FeedDecision, type FeedFollower, type FeedInput, feedFollower, step } from "./feed-follower.ts";
+import {
+  createFeedFollower,
+  type FeedDecision,
+  type FeedFollower,
+  type FeedInput,
+  step,
+} from "./feed-follower.ts";
 import { History, inputOf, rowsOf } from "./history.test-support.ts";
 
 const replicas = 3;
@@ -57,7 +63,7 @@ class World {
   constructor(history: History, applied: readonly number[]) {
     this.#history = history;
     this.#applied = applied.map((share) => Math.min(share, history.entries.length - 1));
-    this.follower = feedFollower(replicas, 0, silenceMs);
+    this.follower = createFeedFollower(replicas, 0, silenceMs);
     this.#tellAll();
   }
 

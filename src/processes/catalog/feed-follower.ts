@@ -34,7 +34,7 @@ export interface FeedFollower {
   /** The time since the last frame arrived. */
   silentMs: number;
   /** Consecutive feeds that reached the served position and then had no further change. */
-  feedsWithoutNews: number;
+  idleFeeds: number;
   /** Consecutive feeds that delivered no change at all. */
   failedFeeds: number;
 }
@@ -57,7 +57,7 @@ export type FeedDecision =
   /** Disconnect from the current replica, if any, and follow `follower.replica` after `afterMs`. */
   | { readonly kind: "follow"; readonly afterMs: number };
 
-const none: FeedDecision = { kind: "none" };
+const noAction: FeedDecision = { kind: "none" };
 
 /** Pause after all replicas have failed. It doubles with each further round, up to the maximum. */
 const roundPauseMs = 50;
@@ -69,7 +69,7 @@ const silenceDoublingsMax = 4;
  * Creates a follower that starts with the replica `first`. It leaves a replica that is silent for longer than
  * `silenceMs`: a leader appends a tick every second, so a working replica is never silent for long.
  */
-export function feedFollower(replicas: number, first: number, silenceMs: number): FeedFollower {
+export function createFeedFollower(replicas: number, first: number, silenceMs: number): FeedFollower {
   return {
     replicas,
     replica: first % replicas,
@@ -77,7 +77,7 @@ export function feedFollower(replicas: number, first: number, silenceMs: number)
     received: undefined,
     served: undefined,
     silentMs: 0,
-    feedsWithoutNews: 0,
+    idleFeeds: 0,
     failedFeeds: 0,
   };
 }
@@ -109,7 +109,7 @@ export function changeReplicas(
 ): FeedDecision {
   follower.replicas = replicas;
   follower.replica = followed ?? 0;
-  return followed === undefined ? followNext(follower) : none;
+  return followed === undefined ? followNext(follower) : noAction;
 }
 
 /** Receives one part of the full item list. A replica that has copied a peer's state resends the list without being asked. */
@@ -127,32 +127,32 @@ function receiveItems(follower: FeedFollower, part: Decoded<FeedItems>): FeedDec
     return followNext(follower);
   }
   appendRows(received.items, part.rows);
-  if (!part.last) return none;
+  if (!part.last) return noAction;
   received.complete = true;
   return serveIfCurrent(follower, received);
 }
 
 function receiveChange(follower: FeedFollower, change: Decoded<AppliedChange>): FeedDecision {
   const { received } = follower;
-  const next =
+  const isNextEntry =
     received?.complete === true &&
     change.index === received.index + 1 &&
     change.position >= received.position;
-  if (!next) return followNext(follower);
+  if (!isNextEntry) return followNext(follower);
   upsertRows(received.items, change.rows);
   received.index = change.index;
   received.position = change.position;
   follower.failedFeeds = 0;
   if (received !== follower.served) return serveIfCurrent(follower, received);
-  follower.feedsWithoutNews = 0;
+  follower.idleFeeds = 0;
   return { kind: "advanced", served: received, switched: false };
 }
 
 /** Serves the received state unless it is older than the one already served. */
 function serveIfCurrent(follower: FeedFollower, received: FeedState): FeedDecision {
   const { served } = follower;
-  if (served !== undefined && received.position < served.position) return none;
-  if (served === undefined || received.position > served.position) follower.feedsWithoutNews = 0;
+  if (served !== undefined && received.position < served.position) return noAction;
+  if (served === undefined || received.position > served.position) follower.idleFeeds = 0;
   follower.served = received;
   return { kind: "advanced", served: received, switched: true };
 }
@@ -160,10 +160,10 @@ function serveIfCurrent(follower: FeedFollower, received: FeedState): FeedDecisi
 function checkSilence(follower: FeedFollower, ms: number): FeedDecision {
   follower.silentMs += ms;
   const isCurrent = follower.received !== undefined && follower.received === follower.served;
-  const doublings = isCurrent ? Math.min(follower.feedsWithoutNews, silenceDoublingsMax) : 0;
-  if (follower.silentMs <= follower.silenceMs * 2 ** doublings) return none;
+  const doublings = isCurrent ? Math.min(follower.idleFeeds, silenceDoublingsMax) : 0;
+  if (follower.silentMs <= follower.silenceMs * 2 ** doublings) return noAction;
   // Without a leader, all feeds are silent. Back off, or the catalog would keep switching replicas and refetching all items.
-  if (isCurrent) follower.feedsWithoutNews++;
+  if (isCurrent) follower.idleFeeds++;
   return followNext(follower);
 }
 

@@ -106,7 +106,7 @@ export function decodeItems(rows: Uint8Array): ItemRow[] {
 }
 
 /** A row of an item that no market created, to test that it is rejected. */
-export function strangeRows(...items: (readonly [id: number, name: string])[]): Uint8Array {
+export function madeUpRows(...items: (readonly [id: number, name: string])[]): Uint8Array {
   const writer = new ByteWriter();
   writer.varint(items.length);
   for (const [id, name] of items) {

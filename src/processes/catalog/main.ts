@@ -10,7 +10,7 @@ import type { Connection } from "../../lib/net/connection.ts";
 import { type Acceptor, Listener } from "../../lib/net/listener.ts";
 import type { CatalogConfig, ProcessHost, RunningProcess } from "../../protocol/process.ts";
 import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
-import { requesterAt } from "../../protocol/reads/frame-batcher.ts";
+import { createRequester } from "../../protocol/reads/frame-batcher.ts";
 import { acceptAfterHello } from "../../protocol/reads/handshake.ts";
 import { readRequests } from "../../protocol/reads/read-request.ts";
 import { buildSearchIndex, type CatalogReadHost, createReadHost, runQuery } from "./catalog-reads.ts";
@@ -57,7 +57,7 @@ export async function startCatalog(
   if (!host.stopSignal?.aborted) await ready.promise;
   const listener = await Listener.open(
     config.listen,
-    (connection) => accept(connection, cluster, readHost, feed),
+    (connection) => acceptFrontend(connection, cluster, readHost, feed),
     host.openFilesMax,
   ).catch((error: unknown) => {
     feed.close();
@@ -75,7 +75,7 @@ export async function startCatalog(
   };
 }
 
-function accept(
+function acceptFrontend(
   connection: Connection,
   cluster: string,
   readHost: CatalogReadHost,
@@ -83,10 +83,11 @@ function accept(
 ): Acceptor {
   return acceptAfterHello(connection, cluster, ({ role, id }) => {
     if (role !== "frontend") throw new DecodeError(`a catalog does not serve peers of role ${role}`);
-    const requester = requesterAt(connection);
+    const requester = createRequester(connection);
     return {
       frame: (kind, body) => {
-        if (kind !== readRequests.kind) throw new DecodeError(`a front-end sent a frame of kind ${kind}`);
+        if (kind !== readRequests.kind)
+          throw new DecodeError(`a front-end sent an unexpected frame of kind ${kind}`);
         const requests = readRequests.read(body);
         if (Math.max(1, id) >= feed.gate.rules) answerReads(readHost, runQuery, requester, requests);
         else refuseReads(requester, requests);

@@ -90,7 +90,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
         replicas,
         leased: frontend.items.leased,
         connections,
-        ofFeatures: features.flatMap(({ part }) => part?.samples?.() ?? []),
+        featureSamples: features.flatMap(({ part }) => part?.samples?.() ?? []),
         certificate: host.certificate,
         now,
       }),
@@ -115,7 +115,7 @@ function readMarket(market: unknown): ServedMarket {
     if (typeof resource === "string" && typeof currency === "string")
       return { resource, currency, maxQuantity, ...(typeof decimals === "number" && { decimals }) };
   }
-  throw new OperatingFailure("wrong-data", "the market's definition has no resource or no currency");
+  throw new OperatingFailure("wrong-data", "the market's definition lacks a valid resource or currency");
 }
 
 /** Creates the components that the features build on, and starts connecting to the replicas. */

@@ -13,7 +13,7 @@ import { ChangeMonitor } from "../../lib/pacing.ts";
 import type { Renderer } from "../../market/changes/renderer.ts";
 import type { FrontendConfig, ProcessHost } from "../../protocol/process.ts";
 import { Replicas } from "./backends/replicas.ts";
-import { publicMark } from "./cache/reply-cache.ts";
+import { publicPagePrefix } from "./cache/reply-cache.ts";
 import { ItemReads } from "./reads/item-reads.ts";
 import { ReadBarriers } from "./reads/read-barriers.ts";
 import { RequestTracer } from "./trace/request-tracer.ts";
@@ -77,7 +77,7 @@ export function startMarketServices(options: MarketServicesOptions): MarketServi
     process: host,
     now,
     hasTracedCommands: () => replicas.hasTracedCommands,
-    cachedAt: (url) => leased.cache.byUrl(url) ?? leased.cache.byUrl(publicMark + url),
+    cachedAt: (url) => leased.cache.byUrl(url) ?? leased.cache.byUrl(publicPagePrefix + url),
   });
   const replicas: Replicas = new Replicas(config, randomInt(2 ** 47), {
     now,
@@ -132,7 +132,7 @@ function startItemReads(
     resource,
     sessionEnded: (session) => {
       // A lease that this process gives up does not count as lapsed.
-      if (isStopping() || !leased.isWanted) return;
+      if (isStopping() || !leased.isInUse) return;
       metrics.cache.lapses++;
       host.emit({ kind: "lease-lapsed", session });
     },

@@ -6,7 +6,7 @@ import { Connection } from "../../lib/net/connection.ts";
 import { type Hello, helloFrame } from "../../protocol/hello.ts";
 import { readRequests } from "../../protocol/reads/read-request.ts";
 import { serviceFrames } from "../../protocol/service.ts";
-import { type Accept, acceptorFor } from "./acceptor.ts";
+import { type Accept, createAcceptor } from "./acceptor.ts";
 import type { Replica } from "./replica.ts";
 
 const cluster = "c";
@@ -24,7 +24,7 @@ function replicaWithCalls() {
     read: note("read"),
     serves: () => true,
     leases: { request: note("request"), acknowledge: note("acknowledge"), end: note("end") },
-    pace: { hurry: note("hurry") },
+    pace: { endPause: note("hurry") },
     feed: { follow: note("follow"), leave: note("stop following") },
   } as unknown as Replica;
   return { replica, calls };
@@ -45,7 +45,7 @@ function acceptAfterHello(t: TestContext, role: Hello["role"]) {
   const socket = new Socket();
   t.after(() => socket.destroy());
   const connection = new Connection(socket, { frame: () => {}, closed: () => {} });
-  const acceptor = acceptorFor(connection, {
+  const acceptor = createAcceptor(connection, {
     cluster,
     replica,
     acceptPeer: accept("peer"),

@@ -27,7 +27,7 @@ export interface AcceptorOptions {
   readonly acceptCopier: Accept;
 }
 
-export function acceptorFor(connection: Connection, options: AcceptorOptions): Acceptor {
+export function createAcceptor(connection: Connection, options: AcceptorOptions): Acceptor {
   const { cluster, replica, acceptPeer, acceptCopier } = options;
   return acceptAfterHello(connection, cluster, (hello) => {
     switch (hello.role) {
@@ -82,7 +82,7 @@ function frontendFrame(replica: Replica, link: FrontendLink, kind: number, body:
       link.knownRules = serviceFrames.knownRules.read(body);
       return;
     default:
-      throw new DecodeError(`a front-end sent a frame of kind ${kind}`);
+      throw new DecodeError(`a front-end sent an unexpected frame of kind ${kind}`);
   }
 }
 
@@ -93,10 +93,11 @@ function catalogAcceptor(connection: Connection, replica: Replica): Acceptor {
     frame: (kind, body) => {
       if (kind === serviceFrames.awaited.kind && follows) {
         link.waitFor(serviceFrames.awaited.read(body).position);
-        replica.pace.hurry();
+        replica.pace.endPause();
         return;
       }
-      if (kind !== serviceFrames.follow.kind) throw new DecodeError(`a catalog sent a frame of kind ${kind}`);
+      if (kind !== serviceFrames.follow.kind)
+        throw new DecodeError(`a catalog sent an unexpected frame of kind ${kind}`);
       if (follows) throw new DecodeError("a catalog sent a second follow request");
       follows = true;
       const { knownRules = 1, canReportAwaited } = serviceFrames.follow.read(body);

@@ -22,10 +22,10 @@ import { partsOf } from "../../market/tables/order-line.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import type { InvalidationScope } from "../../protocol/lease.ts";
 import { storeOf } from "../../storage/state-copy/copy.test-support.ts";
-import { invalidationOf, itemsToClaim, OrderItems, writeSetOf } from "./affected-items.ts";
+import { invalidationOf, itemsToClaim, OrderItemLookup, writeSetOf } from "./affected-items.ts";
 import { LeaderTerm } from "./leader-term.ts";
 
-const nothingAhead = {
+const nothingUnapplied = {
   ticks: 0,
   additions: 0,
   renames: 0,
@@ -55,7 +55,7 @@ function covers(scope: InvalidationScope, rows: readonly ItemRow[], before: read
 }
 
 /** Appends random entries of these commands, and applies each of them up to three entries later. */
-function assertAnnounced(definition: typeof goods, command: fc.Arbitrary<Command>): void {
+function assertInvalidated(definition: typeof goods, command: fc.Arbitrary<Command>): void {
   const entries = fc.array(fc.array(command, { minLength: 1, maxLength: 6 }), { maxLength: 25 });
   const lags = fc.infiniteStream(fc.integer({ min: 0, max: 3 }));
   fc.assert(
@@ -85,13 +85,13 @@ function assertAnnounced(definition: typeof goods, command: fc.Arbitrary<Command
         while (appended.length - applied > behind) applyNext();
       }
       while (applied < appended.length) applyNext();
-      assert.deepEqual(leaderTerm.unapplied, { ...nothingAhead, writeSets: leaderTerm.writeSets });
+      assert.deepEqual(leaderTerm.unapplied, { ...nothingUnapplied, writeSets: leaderTerm.writeSets });
     }),
   );
 }
 
 test("every item that an entry changes is invalidated when the entry is appended, with the right position", () => {
-  assertAnnounced(goods, someCommand);
+  assertInvalidated(goods, someCommand);
 });
 
 test("automatic restocks are invalidated too, when any purchase leaves an item low on stock", () => {
@@ -104,7 +104,7 @@ test("automatic restocks are invalidated too, when any purchase leaves an item l
     { arbitrary: purchase, weight: 2 },
     { arbitrary: fc.constant(tick), weight: 2 },
   );
-  assertAnnounced({ ...goods, items, restock: { everyTicks: 1, when: 19, to: 20 } }, command);
+  assertInvalidated({ ...goods, items, restock: { everyTicks: 1, when: 19, to: 20 } }, command);
 });
 
 test("orders affect each of their items once, by whatever name they refer to it", () => {
@@ -113,7 +113,7 @@ test("orders affect each of their items once, by whatever name they refer to it"
     order(inSession(2), "sell", named("ROPE", 1)),
     order(inSession(3), "buy", { item: { kind: "id", id: 1 as never }, quantity: 1 }),
   ];
-  assert.deepEqual(invalidationScope(market, commands, nothingAhead, unknown), {
+  assert.deepEqual(invalidationScope(market, commands, nothingUnapplied, unknown), {
     kind: "items",
     items: [2, 1],
   });
@@ -125,20 +125,28 @@ test("sessions, acknowledgements and orders of unknown items affect nothing", ()
     acknowledgement(3),
     order(inSession(1), "buy", named("Unknown", 1)),
   ];
-  assert.deepEqual(invalidationScope(market, commands, nothingAhead, unknown), { kind: "items", items: [] });
+  assert.deepEqual(invalidationScope(market, commands, nothingUnapplied, unknown), {
+    kind: "items",
+    items: [],
+  });
 });
 
 test("a command on an unknown item may affect an item that the same or an earlier entry adds", () => {
   const buysNew = order(inSession(1), "buy", named("New", 1));
-  assert.deepEqual(invalidationScope(market, [buysNew], { ...nothingAhead, additions: 1 }, unknown), {
+  assert.deepEqual(invalidationScope(market, [buysNew], { ...nothingUnapplied, additions: 1 }, unknown), {
     kind: "all",
   });
-  assert.deepEqual(invalidationScope(market, [addition, buysNew], nothingAhead, unknown), { kind: "all" });
-  const known = order(inSession(1), "buy", named("Lamp", 1));
-  assert.deepEqual(invalidationScope(market, [addition, known], { ...nothingAhead, additions: 1 }, unknown), {
-    kind: "lists",
-    items: [1],
+  assert.deepEqual(invalidationScope(market, [addition, buysNew], nothingUnapplied, unknown), {
+    kind: "all",
   });
+  const known = order(inSession(1), "buy", named("Lamp", 1));
+  assert.deepEqual(
+    invalidationScope(market, [addition, known], { ...nothingUnapplied, additions: 1 }, unknown),
+    {
+      kind: "lists",
+      items: [1],
+    },
+  );
 });
 
 test("a restock affects only the items that are low, or that an unapplied command may change", () => {
@@ -159,16 +167,16 @@ test("after entries with unknown effects, a tick that runs the restock rule affe
   const every = goods.restock?.everyTicks;
   assert.equal(every, 3);
   const touches = [0, 1, 2, 3].map(
-    (ticks) => invalidationScope(market, [tick], { ...nothingAhead, ticks }, unknown).kind,
+    (ticks) => invalidationScope(market, [tick], { ...nothingUnapplied, ticks }, unknown).kind,
   );
   assert.deepEqual(touches, ["items", "items", "all", "items"]);
-  assert.equal(invalidationScope(market, [tick, tick, tick], nothingAhead, unknown).kind, "all");
+  assert.equal(invalidationScope(market, [tick, tick, tick], nothingUnapplied, unknown).kind, "all");
 });
 
 test("a cancellation affects the order's items, or everything if the order is not known yet", () => {
   const cancel: Command = { kind: "cancel", id: inSession(1), order: orderNumber(3) };
   const itemsOf = (command: Command) => ("order" in command && command.order === 3 ? [itemId(2)] : undefined);
-  const unapplied = { ...nothingAhead, orders: 5 };
+  const unapplied = { ...nothingUnapplied, orders: 5 };
   assert.deepEqual(invalidationScope(market, [cancel], unapplied, itemsOf), { kind: "items", items: [2] });
   const other: Command = { ...cancel, order: orderNumber(4) };
   assert.equal(invalidationScope(market, [cancel, other], unapplied, itemsOf).kind, "all");
@@ -177,7 +185,7 @@ test("a cancellation affects the order's items, or everything if the order is no
 test("a cancellation of an order that cannot exist yet affects nothing", () => {
   const cancel: Command = { kind: "cancel", id: inSession(1), order: orderNumber(1) };
   const place = order(inSession(2), "buy", named("Lamp", 1));
-  const one = { ...nothingAhead, orders: 1 };
+  const one = { ...nothingUnapplied, orders: 1 };
   assert.deepEqual(invalidationScope(market, [cancel], one, unknown), { kind: "items", items: [] });
   assert.deepEqual(invalidationScope(market, [cancel, place], one, unknown), { kind: "items", items: [1] });
   assert.equal(invalidationScope(market, [place, cancel], one, unknown).kind, "all");
@@ -186,12 +194,15 @@ test("a cancellation of an order that cannot exist yet affects nothing", () => {
 test("an item update affects that item, and every list if its topic may change", () => {
   const item = { kind: "name", name: "rope" } as const;
   const reprice: Command = { kind: "change-item", id: inSession(1), item, priceMinor: 3 };
-  assert.deepEqual(invalidationScope(market, [reprice], nothingAhead, unknown), {
+  assert.deepEqual(invalidationScope(market, [reprice], nothingUnapplied, unknown), {
     kind: "items",
     items: [2],
   });
   const move: Command = { ...reprice, topic: "Home" };
-  assert.deepEqual(invalidationScope(market, [move], nothingAhead, unknown), { kind: "lists", items: [2] });
+  assert.deepEqual(invalidationScope(market, [move], nothingUnapplied, unknown), {
+    kind: "lists",
+    items: [2],
+  });
 });
 
 test("bootstrapping a market affects everything", () => {
@@ -199,14 +210,14 @@ test("bootstrapping a market affects everything", () => {
     invalidationScope(
       market,
       [{ kind: "found", rules: latestRules, definition: goods }],
-      nothingAhead,
+      nothingUnapplied,
       unknown,
     ).kind,
     "all",
   );
 });
 
-const cancelling = (number: number): Command => ({
+const cancelCommand = (number: number): Command => ({
   kind: "cancel",
   id: inSession(1),
   order: orderNumber(number),
@@ -214,7 +225,7 @@ const cancelling = (number: number): Command => ({
 
 test("the items of an order to be cancelled are known after the store was asked", async () => {
   const store = storeOf(5);
-  const [items, command] = [new OrderItems(store), cancelling(3)];
+  const [items, command] = [new OrderItemLookup(store), cancelCommand(3)];
   assert.equal(items.itemsOfOrder(command), undefined);
   await items.load(command);
   const state = await store.order(orderNumber(3));
@@ -230,7 +241,7 @@ test("an order's items are unknown if the store does not have the order, or is o
     ordersNumbered: () => Promise.reject(new OperatingFailure("unavailable", "too many reads wait")),
   };
   for (const store of [storeOf(5), busy]) {
-    const [items, command] = [new OrderItems(store), cancelling(1e6)];
+    const [items, command] = [new OrderItemLookup(store), cancelCommand(1e6)];
     await items.load(command);
     assert.equal(items.itemsOfOrder(command), undefined);
   }
@@ -239,10 +250,10 @@ test("an order's items are unknown if the store does not have the order, or is o
 test("claims cover an entry only if its items are known, are not renamed, and are not used by other items", () => {
   const shop = openShop().market;
   const toClaim = (
-    ahead: Partial<typeof nothingAhead> = {},
+    ahead: Partial<typeof nothingUnapplied> = {},
     change: Partial<Pick<WriteSet, "all" | "lists">> = {},
   ) => {
-    const writeSet = Object.assign(writeSetOf(shop, [], { ...nothingAhead, ...ahead }, unknown), change);
+    const writeSet = Object.assign(writeSetOf(shop, [], { ...nothingUnapplied, ...ahead }, unknown), change);
     writeSet.items.add(itemId(1));
     return itemsToClaim(writeSet)?.map(({ id }) => id);
   };

@@ -15,7 +15,7 @@ import { partsOf } from "../../market/tables/order-line.ts";
 import type { InvalidationScope } from "../../protocol/lease.ts";
 import type { Store } from "../../storage/store/port.ts";
 
-export class OrderItems {
+export class OrderItemLookup {
   readonly #store: Pick<Store, "ordersNumbered">;
   readonly #itemsOfOrder = new WeakMap<AnyCommand, readonly ItemId[]>();
 

@@ -28,7 +28,7 @@ import type { ProposedEntry } from "./proposals.ts";
 /**
  * The log is compacted only after this many further entries became durable in the store: each compaction has a cost.
  */
-const compactEntries = 64;
+const compactEveryEntries = 64;
 
 /** The outcome of applying one entry. */
 export interface AppliedEntry {
@@ -69,7 +69,7 @@ export interface ApplierHost {
   onBatch(from: LogIndex, to: LogIndex): void;
 }
 
-interface Decoded {
+interface DecodedEntry {
   readonly index: LogIndex;
   readonly term: Term;
   readonly batch: Batch<Command> | undefined;
@@ -77,7 +77,7 @@ interface Decoded {
   readonly work: number;
 }
 
-const nothing: readonly never[] = [];
+const emptyList: readonly never[] = [];
 
 export class Applier {
   readonly #host: ApplierHost;
@@ -109,7 +109,7 @@ export class Applier {
   /** Aborts a running copy. `run` resolves once the log is closed too. */
   close(): void {
     this.#closing.abort();
-    this.#host.pace.hurry();
+    this.#host.pace.endPause();
   }
 
   get #closed(): boolean {
@@ -152,7 +152,7 @@ export class Applier {
     const applying = new EventLoopTurn();
     for await (const entries of log.committed(applied.index)) {
       // Yield between entries: a replica that catches up must still answer heartbeats, and a leader its followers.
-      const decoded: Decoded[] = [];
+      const decoded: DecodedEntry[] = [];
       for (const entry of entries) {
         const one = this.#decode(entry);
         decoded.push(one);
@@ -170,17 +170,17 @@ export class Applier {
         await store.waitForCapacity();
       }
       const [first, last] = [decoded.at(0), decoded.at(-1)];
-      assert(first !== undefined && last !== undefined, "a batch has entries");
+      assert(first !== undefined && last !== undefined, "the log delivered an empty batch of entries");
       onBatch(first.index, last.index);
       this.#compact();
       await store.waitForCapacity();
       // A log may deliver a backlog in small batches.
       if (this.#closed || applied.index < log.commitIndex) continue;
-      await pace.restAfter(batchWork);
+      await pace.pauseAfter(batchWork);
     }
   }
 
-  #decode({ index, term, payload, token }: CommittedEntry): Decoded {
+  #decode({ index, term, payload, token }: CommittedEntry): DecodedEntry {
     const proposed = token === undefined ? undefined : this.#host.take(token);
     // This replica's own proposals are not decoded again: their bytes are the same.
     const batch = payload.length === 0 ? undefined : (proposed ?? readBatch(payload, index));
@@ -190,18 +190,18 @@ export class Applier {
   }
 
   /** Applies one entry and returns its work, including the stock parts that its commands moved implicitly. */
-  #apply({ index, term, batch, proposed, work }: Decoded, known: StoredRowCache): number {
+  #apply({ index, term, batch, proposed, work }: DecodedEntry, known: StoredRowCache): number {
     const { market, store, applied, onEntry } = this.#host;
     if (batch === undefined) {
       applied.advance(index, market.position);
       onEntry({
         index,
         term,
-        commands: nothing,
-        replies: nothing,
+        commands: emptyList,
+        replies: emptyList,
         proposed,
-        items: nothing,
-        journal: nothing,
+        items: emptyList,
+        journal: emptyList,
       });
       return work;
     }
@@ -229,7 +229,7 @@ export class Applier {
 
   #compact(): void {
     const { log, store } = this.#host;
-    if (store.flushed < this.#compacted + compactEntries) return;
+    if (store.flushed < this.#compacted + compactEveryEntries) return;
     this.#compacted = store.flushed;
     log.compact(this.#host.compactable(store.flushed));
   }

@@ -10,31 +10,31 @@ import { workPerTurn } from "../../market/values/work.ts";
  * The pause in which entries collect before they are applied. A leader delays its catalogs' changes equally long. Stale
  * reads from catalogs and followers lag by this much more.
  */
-export const applyRestMs = 20;
+export const applyPauseMs = 20;
 /** The amount of work (market/values/work.ts) beyond which larger batches save nothing. */
 const bulkWork = workPerTurn / 2;
 
 export class ApplyPace {
   readonly #isAwaited: () => boolean;
-  #resting: { readonly timer: NodeJS.Timeout; readonly end: () => void } | undefined;
+  #pause: { readonly timer: NodeJS.Timeout; readonly end: () => void } | undefined;
 
-  /** `isAwaited` returns whether anybody waits for the next entries. Call `hurry` whenever that becomes true. */
+  /** `isAwaited` returns whether anybody waits for the next entries. Call `endPause` whenever that becomes true. */
   constructor(isAwaited: () => boolean) {
     this.#isAwaited = isAwaited;
   }
 
   /** Resolves when the next entries are to be applied. `work` is the work of the entries that were just applied. */
-  restAfter(work: number): Promise<void> | undefined {
+  pauseAfter(work: number): Promise<void> | undefined {
     if (work >= bulkWork || this.#isAwaited()) return undefined;
     return new Promise((end) => {
-      this.#resting = { timer: setTimeout(() => this.hurry(), applyRestMs), end };
+      this.#pause = { timer: setTimeout(() => this.endPause(), applyPauseMs), end };
     });
   }
 
   /** Ends the current pause, if there is one. */
-  hurry(): void {
-    clearTimeout(this.#resting?.timer);
-    this.#resting?.end();
-    this.#resting = undefined;
+  endPause(): void {
+    clearTimeout(this.#pause?.timer);
+    this.#pause?.end();
+    this.#pause = undefined;
   }
 }

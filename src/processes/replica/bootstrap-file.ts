@@ -18,22 +18,22 @@ import type { MarketDefinition } from "../../market/definition/definition.ts";
 import { itemsPerBootstrapCommand } from "../../market/definition/definition-head.ts";
 import type { BootstrapCommands } from "./bootstrapper.ts";
 
-const version = 1;
-const headBytes = 12;
+const formatVersion = 1;
+const headerBytes = 12;
 const hashBytes = 16;
 const lengthBytes = 4;
 
 export function encodeBootstrapFile(definition: MarketDefinition): Uint8Array {
   const commands = [encodeCommand(bootstrapCommand(latestRules, definition, undefined))];
   for (
-    let there = itemsPerBootstrapCommand;
-    there < definition.items.length;
-    there += itemsPerBootstrapCommand
+    let existingItems = itemsPerBootstrapCommand;
+    existingItems < definition.items.length;
+    existingItems += itemsPerBootstrapCommand
   ) {
-    commands.push(encodeCommand(bootstrapCommand(latestRules, definition, there)));
+    commands.push(encodeCommand(bootstrapCommand(latestRules, definition, existingItems)));
   }
   const writer = new ByteWriter(1024 * 1024);
-  for (const number of [version, itemsPerBootstrapCommand, commands.length]) writer.u32(number);
+  for (const number of [formatVersion, itemsPerBootstrapCommand, commands.length]) writer.u32(number);
   for (const { length } of commands) writer.u32(length);
   for (const command of commands) {
     for (const word of hash128(command)) writer.u32(word);
@@ -44,11 +44,11 @@ export function encodeBootstrapFile(definition: MarketDefinition): Uint8Array {
 
 /** Reads each command from the file when it is requested, which only the leader of an incomplete market does. */
 export function readBootstrapFile(path: string): BootstrapCommands {
-  return async (there) => {
+  return async (existingItems) => {
     try {
       const file = await open(path);
       try {
-        return await readCommand(file, there);
+        return await readCommand(file, existingItems);
       } finally {
         await file.close();
       }
@@ -64,23 +64,23 @@ export function readBootstrapFile(path: string): BootstrapCommands {
   };
 }
 
-/** Reads the next bootstrap command. `there` is the market's number of items, or `undefined` if the market does not exist yet. */
-async function readCommand(file: FileHandle, there: number | undefined): Promise<Command> {
-  const head = new ByteReader(await read(file, 0, headBytes));
-  if (head.u32() !== version) throw new DecodeError("it has an unknown version");
-  const items = head.u32();
-  const count = head.u32();
+/** Reads the next bootstrap command. `existingItems` is the market's number of items, or `undefined` if the market does not exist yet. */
+async function readCommand(file: FileHandle, existingItems: number | undefined): Promise<Command> {
+  const header = new ByteReader(await readExactly(file, 0, headerBytes));
+  if (header.u32() !== formatVersion) throw new DecodeError("it has an unknown version");
+  const items = header.u32();
+  const count = header.u32();
   const { size } = await file.stat();
   if (items === 0 || count * lengthBytes > size) throw new DecodeError("its header is damaged");
-  const table = new ByteReader(await read(file, headBytes, count * lengthBytes));
+  const table = new ByteReader(await readExactly(file, headerBytes, count * lengthBytes));
   const lengths = Array.from({ length: count }, () => hashBytes + table.u32());
-  const start = headBytes + count * lengthBytes;
+  const start = headerBytes + count * lengthBytes;
   const end = start + sum(lengths);
   if (end !== size) throw new DecodeError(`it has ${size} bytes instead of ${end}`);
-  const wanted = there === undefined ? 0 : there / items;
-  const length = lengths[wanted];
-  if (length === undefined) throw new DecodeError(`it has no command for a market of ${there} items`);
-  const bytes = await read(file, start + sum(lengths.slice(0, wanted)), length);
+  const commandIndex = existingItems === undefined ? 0 : existingItems / items;
+  const length = lengths[commandIndex];
+  if (length === undefined) throw new DecodeError(`it has no command for a market of ${existingItems} items`);
+  const bytes = await readExactly(file, start + sum(lengths.slice(0, commandIndex)), length);
   const hash = new ByteReader(bytes);
   const command = bytes.subarray(hashBytes);
   if (hash128(command).some((word) => word !== hash.u32())) throw new DecodeError("it is damaged");
@@ -89,9 +89,9 @@ async function readCommand(file: FileHandle, there: number | undefined): Promise
 
 const sum = (lengths: readonly number[]): number => lengths.reduce((all, length) => all + length, 0);
 
-async function read(file: FileHandle, offset: number, length: number): Promise<Uint8Array> {
+async function readExactly(file: FileHandle, offset: number, length: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(length);
   const { bytesRead } = await file.read(bytes, 0, length, offset);
-  if (bytesRead < length) throw new DecodeError("it ends too early");
+  if (bytesRead < length) throw new DecodeError("it is truncated");
   return bytes;
 }

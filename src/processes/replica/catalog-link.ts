@@ -1,7 +1,7 @@
 /**
  * A replica's connection to one catalog. All items together can be many megabytes, so the replica sends them in
  * parts, as fast as the catalog reads and without blocking the event loop. Changes that occur meanwhile are queued
- * behind them. A leader delays changes by up to `applyRestMs` to send them in bulk, unless a reader waits.
+ * behind them. A leader delays changes by up to `applyPauseMs` to send them in bulk, unless a reader waits.
  */
 
 import { ByteReader } from "../../lib/bytes.ts";
@@ -14,7 +14,7 @@ import { itemsTable } from "../../market/tables/rows.ts";
 import { encodeRows } from "../../protocol/reads/pages.ts";
 import type { LeadershipNotice } from "../../protocol/service.ts";
 import { serviceFrames } from "../../protocol/service.ts";
-import { applyRestMs } from "./apply-pace.ts";
+import { applyPauseMs } from "./apply-pace.ts";
 
 const encodedChange = preEncodedFrame(serviceFrames.change);
 
@@ -47,7 +47,7 @@ export class CatalogLink {
   /** The snapshot that is being sent, until its last part has left. */
   #snapshot: ItemsSnapshot | undefined;
   /** How many of the snapshot's rows are sent. */
-  #sent = 0;
+  #sentRows = 0;
   #queued: Uint8Array[] = [];
   #queuedChangeBytes = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -93,12 +93,12 @@ export class CatalogLink {
         this.#sendChangeFrame(body);
         return;
       }
-      this.#timer ??= setTimeout(() => this.#sendQueued(), applyRestMs);
+      this.#timer ??= setTimeout(() => this.#sendQueued(), applyPauseMs);
     }
     this.#queued.push(body.slice());
     this.#queuedChangeBytes += body.length;
     if (this.#queuedChangeBytes > limits.queuedChangeBytes)
-      this.disconnect("the catalog does not read its items");
+      this.disconnect("the catalog reads the initial items too slowly");
   }
 
   /** Closes the connection. The catalog reconnects and starts again with all items. */
@@ -127,10 +127,10 @@ export class CatalogLink {
   /** Sends the snapshot's next part, and returns whether it was the last. */
   #sendPart(state: ItemsSnapshot): boolean {
     const { index, position } = state;
-    const next = state.rows.slice(this.#sent, this.#sent + limits.partRows);
+    const next = state.rows.slice(this.#sentRows, this.#sentRows + limits.partRows);
     const { rows } = encodeRows(next, itemsTable.row.write, limits.partBytes);
-    this.#sent += new ByteReader(rows).varint();
-    const more = this.#sent < state.rows.length;
+    this.#sentRows += new ByteReader(rows).varint();
+    const more = this.#sentRows < state.rows.length;
     if (!more) this.#snapshot = undefined;
     const part = { index, position, last: !more, rows };
     this.#send(serviceFrames.feedItems, part);

@@ -27,7 +27,7 @@ const { feedItems, change } = serviceFrames;
 /**
  * A replica's change feed over a market of this many items, an unconnected catalog, and front-ends that hold leases.
  */
-function desk(t: TestContext, items = 3, leads = false) {
+function createFeed(t: TestContext, items = 3, leads = false) {
   const shop = openShop({
     name: "large",
     resource: "goods",
@@ -82,7 +82,7 @@ function rowsOf(bytes: Uint8Array): ItemRow[] {
 }
 
 /** Returns the items, index and position that a catalog derives from the frames it received, or why it cannot. */
-function followed(connection: FakeConnection) {
+function catalogStateFrom(connection: FakeConnection) {
   const items = new Map<number, ItemRow>();
   let at: { index: number; position: number } | undefined;
   for (const frame of connection.frames) {
@@ -109,14 +109,14 @@ function marketRows(shop: Shop): ItemRow[] {
 }
 
 test("a catalog receives all items first, then the changed rows of every entry", (t) => {
-  const { shop, feed, catalog, run } = desk(t);
+  const { shop, feed, catalog, run } = createFeed(t);
   const { connection, link } = catalog();
   run(0);
   feed.follow(link);
   run(1, 2);
   run();
   run(1);
-  const { at, rows } = followed(connection);
+  const { at, rows } = catalogStateFrom(connection);
   assert.deepEqual(rows, marketRows(shop));
   assert.deepEqual(at, { index: 5, position: shop.market.position });
   const changes = connection.sent(change);
@@ -127,7 +127,7 @@ test("a catalog receives all items first, then the changed rows of every entry",
 });
 
 test("many items are sent in parts of one state, followed by the changes made meanwhile", async (t) => {
-  const { shop, feed, catalog, run } = desk(t, 40_000);
+  const { shop, feed, catalog, run } = createFeed(t, 40_000);
   const { connection, link } = catalog();
   feed.follow(link);
   run(0, 39_999);
@@ -137,14 +137,14 @@ test("many items are sent in parts of one state, followed by the changes made me
   assert.ok(parts.length > 2, `${parts.length} parts`);
   for (const { rows } of parts) assert.ok(rows.length < 1_100_000, `a part of ${rows.length} bytes`);
   run(7);
-  const { at, rows } = followed(connection);
+  const { at, rows } = catalogStateFrom(connection);
   assert.deepEqual(rows, marketRows(shop));
   assert.equal(at?.position, shop.market.position);
 });
 
 longTest("parts wait for a catalog that reads slowly", (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const { feed, catalog } = desk(t, 40_000);
+  const { feed, catalog } = createFeed(t, 40_000);
   const { connection, link } = catalog();
   feed.follow(link);
   connection.queuedBytes = wireLimits.queuedBytes / 2;
@@ -159,7 +159,7 @@ longTest("parts wait for a catalog that reads slowly", (t) => {
 
 longTest("a catalog that does not read its items while many changes queue up is disconnected", (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const { feed, catalog } = desk(t, 40_000);
+  const { feed, catalog } = createFeed(t, 40_000);
   const { connection, link } = catalog();
   feed.follow(link);
   connection.queuedBytes = wireLimits.queuedBytes / 2;
@@ -171,18 +171,18 @@ longTest("a catalog that does not read its items while many changes queue up is 
 });
 
 test("a catalog that reads nothing is disconnected, and another one stays connected", (t) => {
-  const { feed, catalog, run } = desk(t);
+  const { feed, catalog, run } = createFeed(t);
   const [deaf, well] = [catalog(), catalog()];
   deaf.connection.send = () => false;
   feed.follow(deaf.link);
   feed.follow(well.link);
   run(0);
   assert.deepEqual([deaf.connection.closed, well.connection.closed], [true, false]);
-  assert.equal(followed(well.connection).at?.index, 2);
+  assert.equal(catalogStateFrom(well.connection).at?.index, 2);
 });
 
 test("lease holders receive the same bytes for every change", (t) => {
-  const { feed, holders, catalog, run } = desk(t);
+  const { feed, holders, catalog, run } = createFeed(t);
   run(0);
   assert.equal(holders.sent.length, 0);
   holders.held = true;
@@ -197,7 +197,7 @@ test("lease holders receive the same bytes for every change", (t) => {
 });
 
 test("when the feed restarts from a new state, its catalogs are disconnected", (t) => {
-  const { feed, catalog, run } = desk(t);
+  const { feed, catalog, run } = createFeed(t);
   const { connection, link } = catalog();
   feed.follow(link);
   feed.restart();
@@ -209,7 +209,7 @@ test("when the feed restarts from a new state, its catalogs are disconnected", (
 longTest(
   "a change that exceeds a frame disconnects catalogs, and lease holders receive only its position",
   (t) => {
-    const { shop, feed, holders, catalog } = desk(t, 100_000);
+    const { shop, feed, holders, catalog } = createFeed(t, 100_000);
     holders.held = true;
     const { connection, link } = catalog();
     feed.follow(link);
@@ -242,7 +242,7 @@ test("a catalog that is waiting for the bootstrap still limits the supported rul
 
 test("a leader sends changes in bulk, unless a reader of the catalog waits for them", (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const { shop, feed, catalog, run } = desk(t, 3, true);
+  const { shop, feed, catalog, run } = createFeed(t, 3, true);
   const { connection, link } = catalog();
   link.askForAwaited();
   feed.follow(link);

@@ -52,26 +52,26 @@ export class ChangeFeed {
       this.#waiting.add(link);
       return;
     }
-    if (!this.#tell(link, this.#host.notice())) return;
+    if (!this.#sendGateNotice(link, this.#host.notice())) return;
     const rows = allItems(market);
     this.#catalogs.add(link);
     link.sendItems({ index: applied.index, position: market.position, rows });
   }
 
   announce(notice: LeadershipNotice): void {
-    for (const link of this.#catalogs) this.#tell(link, notice);
+    for (const link of this.#catalogs) this.#sendGateNotice(link, notice);
   }
 
   /**
    * Tells a catalog which front-ends to serve. A catalog whose version cannot enforce this is disconnected, and this
    * returns false.
    */
-  #tell(link: CatalogLink, notice: LeadershipNotice): boolean {
+  #sendGateNotice(link: CatalogLink, notice: LeadershipNotice): boolean {
     if (notice.gate === undefined) return true;
-    const obeys = link.knownRules >= notice.gate.rules;
-    if (obeys) link.sendNotice(notice);
-    else link.disconnect("the catalog is too old for a market that is not open");
-    return obeys;
+    const canEnforce = link.knownRules >= notice.gate.rules;
+    if (canEnforce) link.sendNotice(notice);
+    else link.disconnect("the catalog's version is too old to enforce the market's access settings");
+    return canEnforce;
   }
 
   /** Starts the catalogs that waited for the market to be complete. */

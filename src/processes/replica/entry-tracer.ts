@@ -8,12 +8,12 @@ import { excerpt } from "../../protocol/request-events.ts";
 import type { ReplicatedLog } from "../../replication/log/port.ts";
 import type { AppliedEntry } from "./applier.ts";
 
-/** A command is traced for at least this long, or until `lateCopyMs` after it was applied. */
-const followedMs = 10_000;
+/** A command is traced for at least this long, or until `lateAcknowledgementMs` after it was applied. */
+const traceDurationMs = 10_000;
 /** How long to wait for slower followers, which may acknowledge an entry after it was applied. */
-const lateCopyMs = 500;
+const lateAcknowledgementMs = 500;
 
-interface Traced {
+interface TracedCommand {
   readonly request: string;
   readonly storedBy: Set<ReplicaId>;
   entry?: LogIndex;
@@ -56,7 +56,7 @@ const isRestock = (change: { kind: string }): change is { kind: string; item: It
 export class EntryTracer {
   readonly #host: EntryTracerHost;
   /** This map stays small, because front-ends trace only a sample of their requests. */
-  readonly #traced = new Map<Command, Traced>();
+  readonly #traced = new Map<Command, TracedCommand>();
 
   constructor(host: EntryTracerHost) {
     this.#host = host;
@@ -65,7 +65,7 @@ export class EntryTracer {
 
   follow(command: Command, request: string): void {
     this.#forgetExpired();
-    this.#traced.set(command, { request, storedBy: new Set(), untilMs: this.#host.now() + followedMs });
+    this.#traced.set(command, { request, storedBy: new Set(), untilMs: this.#host.now() + traceDurationMs });
   }
 
   /** Stops tracing at the end of the term, because the next leader may put other commands at the same indexes. */
@@ -104,7 +104,7 @@ export class EntryTracer {
     for (const [command, traced] of this.#traced) {
       const reply = traced.entry === entry ? replies[commands.indexOf(command)] : undefined;
       if (reply === undefined) continue;
-      traced.untilMs = now() + lateCopyMs;
+      traced.untilMs = now() + lateAcknowledgementMs;
       process.emit({ kind: "entry-applied", request: traced.request, entry, ...outcomeOf(reply) });
     }
     this.#forgetExpired();

@@ -12,8 +12,8 @@ import { groupMembers } from "./status.ts";
 /** While someone watches, commits are reported at most this often. */
 const commitEventEveryMs = 100;
 
-/** Converts an event of the embedded log. `diskSpaceEvents` handles `room`, because the store may lack disk space too. */
-export function processEvent(event: Exclude<EmbeddedEvent, { readonly kind: "room" }>): ProcessEvent {
+/** Converts an event of the embedded log. `createDiskSpaceReporter` handles `room`, because the store may lack disk space too. */
+export function fromEmbeddedLogEvent(event: Exclude<EmbeddedEvent, { readonly kind: "room" }>): ProcessEvent {
   switch (event.kind) {
     case "peer-connected":
     case "peer-lost":
@@ -33,14 +33,14 @@ export function processEvent(event: Exclude<EmbeddedEvent, { readonly kind: "roo
       return {
         kind: "warning",
         message:
-          "The last record of the log was incomplete or damaged, and too few replicas have an intact log to vouch for it. If a " +
+          "The last record of the log was incomplete or damaged, and too few replicas have an intact log to check it against. If a " +
           "crash interrupted that write, it was never acknowledged. Otherwise the last acknowledged changes may be lost. " +
           "Compare the newest orders with your payments, and check the disk.",
       };
     case "disk-hangs":
       return {
         kind: "warning",
-        message: "its disk does not respond: another replica leads if one can",
+        message: "its disk does not respond: it leaves leadership to another replica, if one can lead",
       };
     case "disk-answers":
       return {
@@ -49,8 +49,9 @@ export function processEvent(event: Exclude<EmbeddedEvent, { readonly kind: "roo
       };
     case "log-lost": {
       const { reason, setAside } = event;
-      const kept = setAside === undefined ? "" : ` What was left of it was set aside as ${setAside}.`;
-      return { kind: "recovery-started", what: "log", reason: `${reason}${kept}` };
+      const quarantineNote =
+        setAside === undefined ? "" : ` Its remaining files were quarantined in ${setAside}.`;
+      return { kind: "recovery-started", what: "log", reason: `${reason}${quarantineNote}` };
     }
     case "recovered":
       return { kind: "recovery-finished", what: "log" };
@@ -64,7 +65,7 @@ export function processEvent(event: Exclude<EmbeddedEvent, { readonly kind: "roo
 }
 
 /** Converts an event of a log on an external engine. */
-export function engineEvent(event: EngineLogEvent): ProcessEvent {
+export function fromEngineLogEvent(event: EngineLogEvent): ProcessEvent {
   switch (event.kind) {
     case "role-changed": {
       const { role, term, leader } = event;
@@ -87,13 +88,13 @@ export function engineEvent(event: EngineLogEvent): ProcessEvent {
 }
 
 /** Reports the disk as full while the log, the store or both lack space on it. */
-export function diskSpaceEvents(host: ProcessHost): (part: "log" | "store", room: boolean) => void {
-  const lacking = new Set<string>();
+export function createDiskSpaceReporter(host: ProcessHost): (part: "log" | "store", room: boolean) => void {
+  const partsWithoutSpace = new Set<string>();
   return (part, room) => {
-    const wasFull = lacking.size > 0;
-    if (room) lacking.delete(part);
-    else lacking.add(part);
-    const isFull = lacking.size > 0;
+    const wasFull = partsWithoutSpace.size > 0;
+    if (room) partsWithoutSpace.delete(part);
+    else partsWithoutSpace.add(part);
+    const isFull = partsWithoutSpace.size > 0;
     if (isFull !== wasFull) host.emit({ kind: isFull ? "disk-full" : "disk-freed" });
   };
 }
@@ -102,7 +103,7 @@ export function diskSpaceEvents(host: ProcessHost): (part: "log" | "store", room
  * Reports commits and cache invalidations, several in one event: a busy log commits thousands of entries a second. Call the
  * returned function for each range of entries that was applied.
  */
-export function commitEvents(
+export function createCommitReporter(
   host: ProcessHost,
   market: () => Market,
   leases: () => Pick<LeaseTable, "invalidations" | "holders">,
@@ -131,7 +132,7 @@ export function commitEvents(
 
 /** A store that is being rebuilt from the log. */
 export interface StoreRecovery {
-  readonly underWay: boolean;
+  readonly isInProgress: boolean;
   /** The replica has applied the entries up to `index`. */
   applied(index: LogIndex): void;
 }
@@ -141,21 +142,21 @@ export interface StoreRecovery {
  * rebuild began. `finish` makes that durable; it resolves to false if that fails before this process ends, and the
  * next start then goes on.
  */
-export function storeRecovery(
+export function trackStoreRecovery(
   host: ProcessHost,
   through: LogIndex,
   finish: () => Promise<boolean>,
 ): StoreRecovery {
-  let underWay = true;
+  let isInProgress = true;
   let finishing = false;
   const end = async (): Promise<void> => {
     if (!(await finish())) return;
-    underWay = false;
+    isInProgress = false;
     host.emit({ kind: "recovery-finished", what: "store" });
   };
   return {
-    get underWay() {
-      return underWay;
+    get isInProgress() {
+      return isInProgress;
     },
     applied: (index) => {
       if (finishing || index < through) return;

@@ -7,7 +7,7 @@ import { EmbeddedLog } from "../../replication/embedded/embedded-log.ts";
 
 export const logDirectory = (directory: string): string => join(directory, "log");
 
-/** Create the log of a new replica in an empty directory. Throws if the directory has a log already. */
+/** Creates the log of a new replica in an empty directory. Throws if the directory has a log already. */
 export async function formatReplica(
   directory: string,
   identity: NewReplica,

@@ -3,9 +3,9 @@ import type { FailureCode } from "../../lib/failure.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import type { Outgoing } from "../../lib/net/frame.ts";
 import {
+  createRequester,
   FrameBatcher,
   type Requester,
-  requesterAt,
   sendOrDisconnect,
 } from "../../protocol/reads/frame-batcher.ts";
 import { type SubmissionOutcome, serviceFrames } from "../../protocol/service.ts";
@@ -23,7 +23,7 @@ export class FrontendLink {
 
   constructor(name: string, connection: Connection) {
     this.name = name;
-    this.requester = requesterAt(connection);
+    this.requester = createRequester(connection);
     this.#connection = connection;
     this.#outcomes = new FrameBatcher(connection, serviceFrames.outcomes, (outcome) =>
       outcome.kind === "reply" ? outcome.reply.length : 0,

@@ -70,11 +70,11 @@ test("the leader knows the positions of its commands before they are applied", (
 test("the replica crashes if an entry is applied at an unexpected position", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
   append(leaderTerm, 1, [tick]);
-  assert.throws(() => leaderTerm.applied(logIndex(1), position(2), []), /was to end at 1/);
+  assert.throws(() => leaderTerm.applied(logIndex(1), position(2), []), /expected entry 1 to end at 1/);
 });
 
 test("the replica crashes if an appended entry is skipped", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
   append(leaderTerm, 1, [tick]);
-  assert.throws(() => leaderTerm.applied(logIndex(2), position(1), []), /entry 1 was to end/);
+  assert.throws(() => leaderTerm.applied(logIndex(2), position(1), []), /expected entry 1 to end/);
 });

@@ -11,7 +11,7 @@ import { sumForecasts, type WriteSet } from "../../market/core/write-set.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 
 /** An entry of this term that is appended and not yet applied. */
-interface Pending {
+interface PendingEntry {
   readonly index: LogIndex;
   /** The position of its last command. */
   readonly position: Position;
@@ -26,7 +26,7 @@ export class LeaderTerm {
   readonly startedMs = performance.now();
   #position: Position;
   /** The entries that are appended and not yet applied, ascending by index. The log limits how many can be uncommitted. */
-  readonly #pending: Pending[] = [];
+  readonly #pending: PendingEntry[] = [];
 
   /** `applied` is the position after everything that was in the log when the term began. */
   constructor(term: Term, applied: Position) {
@@ -65,7 +65,7 @@ export class LeaderTerm {
     assert(
       first.index === index && first.position === reached,
       () =>
-        `entry ${index} ended at position ${reached}, but entry ${first.index} was to end at ${first.position}`,
+        `entry ${index} ended at position ${reached}, but the leader expected entry ${first.index} to end at ${first.position}`,
     );
     this.#pending.shift();
     const { writeSet, itemCount } = first;

@@ -39,7 +39,7 @@ class FakeLeases {
   }
 }
 
-function desk() {
+function createTable() {
   const leases = new FakeLeases();
   const events: string[] = [];
   const state = { leaderTerm: new LeaderTerm(term(3), position(40)) as LeaderTerm | undefined, now: 1_000 };
@@ -71,7 +71,7 @@ function desk() {
 const scope: InvalidationScope = { kind: "items", items: [itemId(5)] };
 
 test("a session starts at the newest appended position, and can be renewed", () => {
-  const { state, events, frontend } = desk();
+  const { state, events, frontend } = createTable();
   state.leaderTerm?.appended(
     logIndex(9),
     1,
@@ -89,7 +89,7 @@ test("a session starts at the newest appended position, and can be renewed", () 
 });
 
 test("each front-end has its own session, and gets a new one if the old one cannot be renewed", () => {
-  const { leases, events, frontend } = desk();
+  const { leases, events, frontend } = createTable();
   const [one, two] = [frontend("a"), frontend("b")];
   assert.deepEqual([one.ask(0)?.session, two.ask(0)?.session], [1, 2]);
   leases.live.delete(1);
@@ -105,14 +105,14 @@ test("each front-end has its own session, and gets a new one if the old one cann
 });
 
 test("no lease is granted, and no request answered, while this replica may not append", () => {
-  const { state, table, frontend } = desk();
+  const { state, table, frontend } = createTable();
   state.leaderTerm = undefined;
   assert.equal(frontend("a").ask(0), undefined);
   assert.equal(table.held, false);
 });
 
 test("a request sent before the first grant arrived does not start a second session", () => {
-  const { state, frontend } = desk();
+  const { state, frontend } = createTable();
   const one = frontend("a");
   assert.equal(one.ask(0)?.session, 1);
   assert.equal(one.ask(0), undefined);
@@ -127,7 +127,7 @@ test("a request sent before the first grant arrived does not start a second sess
 });
 
 test("a holder that delays writes gets no lease for a while", () => {
-  const { state, table, frontend } = desk();
+  const { state, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
   one.ask(1);
@@ -141,7 +141,7 @@ test("a holder that delays writes gets no lease for a while", () => {
 });
 
 test("a holder that acknowledges only the first of two entries counts as delaying writes", () => {
-  const { state, table, frontend } = desk();
+  const { state, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
   one.ask(1);
@@ -153,7 +153,7 @@ test("a holder that acknowledges only the first of two entries counts as delayin
 });
 
 test("a holder that acknowledges in time keeps its lease, however many entries there are", () => {
-  const { state, table, frontend } = desk();
+  const { state, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
   for (let i = 0; i < 100; i++) {
@@ -165,7 +165,7 @@ test("a holder that acknowledges in time keeps its lease, however many entries t
 });
 
 test("every holder is told at once which items an entry may change", () => {
-  const { table, frontend } = desk();
+  const { table, frontend } = createTable();
   const [one, two, three] = [frontend("a"), frontend("b"), frontend("c")];
   one.ask(0);
   two.ask(0);
@@ -178,7 +178,7 @@ test("every holder is told at once which items an entry may change", () => {
 });
 
 test("a holder whose lease has expired receives no more messages", () => {
-  const { state, table, events, frontend } = desk();
+  const { state, table, events, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
   state.now += leaseMs;
@@ -191,7 +191,7 @@ test("a holder whose lease has expired receives no more messages", () => {
 });
 
 test("acknowledgements and lease releases reach the log only if they belong to the current session", () => {
-  const { leases, table, frontend } = desk();
+  const { leases, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
   table.acknowledge(one.link, { session: 1, index: logIndex(7) });
@@ -205,7 +205,7 @@ test("acknowledgements and lease releases reach the log only if they belong to t
 });
 
 test("a closed connection does not end the lease", () => {
-  const { leases, table, frontend } = desk();
+  const { leases, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
   table.leave(one.link);
@@ -213,7 +213,7 @@ test("a closed connection does not end the lease", () => {
 });
 
 test("a recall asks every holder to give up its lease, even one that was refused a renewal meanwhile", () => {
-  const { leases, table, frontend } = desk();
+  const { leases, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
   leases.granting = false;
@@ -227,7 +227,7 @@ test("a recall asks every holder to give up its lease, even one that was refused
 });
 
 test("session numbers are never reused, not even in another term", () => {
-  const { state, table, frontend } = desk();
+  const { state, table, frontend } = createTable();
   const one = frontend("a");
   assert.equal(one.ask(0)?.session, 1);
   table.dropAll();
@@ -236,8 +236,8 @@ test("session numbers are never reused, not even in another term", () => {
 });
 
 /** A session that has claimed item 5 by name. `append` appends an entry that changes these items. */
-function claiming() {
-  const made = desk();
+function tableWithClaim() {
+  const made = createTable();
   const { table, frontend } = made;
   const one = frontend("a");
   one.ask(0);
@@ -251,7 +251,7 @@ function claiming() {
 }
 
 test("an entry covered by a claim is acknowledged on the holder's behalf, and the holder is notified with the next frame", () => {
-  const { leases, table, frontend, one, append } = claiming();
+  const { leases, table, frontend, one, append } = tableWithClaim();
   const other = frontend("b");
   other.ask(0);
   append(1, 5);
@@ -270,7 +270,7 @@ test("an entry covered by a claim is acknowledged on the holder's behalf, and th
 });
 
 test("an entry is not covered by a partial claim, an ended claim, or another session's claim", () => {
-  const cases: readonly ((made: ReturnType<typeof claiming>) => void)[] = [
+  const cases: readonly ((made: ReturnType<typeof tableWithClaim>) => void)[] = [
     ({ append }) => append(1, 5, 6),
     ({ table }) => table.invalidate(logIndex(1), position(41), scope),
     ({ table, append }) => {
@@ -292,14 +292,14 @@ test("an entry is not covered by a partial claim, an ended claim, or another ses
     },
   ];
   for (const run of cases) {
-    const made = claiming();
+    const made = tableWithClaim();
     run(made);
     assert.deepEqual([made.leases.calls, made.one.invalidations().length], [[], 1]);
   }
 });
 
 test("an entry covered by a claim is acknowledged together with the entry before it, and never counts as slow", () => {
-  const { leases, state, table, one, append } = claiming();
+  const { leases, state, table, one, append } = tableWithClaim();
   append(1, 6);
   append(2, 5);
   assert.deepEqual(leases.calls, []);
@@ -310,7 +310,7 @@ test("an entry covered by a claim is acknowledged together with the entry before
 });
 
 test("a refused lease request is tried once more after a barrier, unless it is outdated by then", async () => {
-  const { leases, state, table, frontend } = desk();
+  const { leases, state, table, frontend } = createTable();
   const [late, waiting, gone, repeated] = [frontend("a"), frontend("b"), frontend("c"), frontend("d")];
   leases.granting = false;
   late.ask(0);

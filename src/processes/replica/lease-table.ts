@@ -51,7 +51,7 @@ const encodedCoveredInvalidation = preEncodedFrame(serviceFrames.coveredInvalida
 type LeaseLink = Pick<FrontendLink, "name" | "send" | "sendWithNext">;
 
 /** An invalidation that must be acknowledged, and when it was sent. */
-interface Asked {
+interface SentInvalidation {
   readonly index: LogIndex;
   readonly at: number;
 }
@@ -65,8 +65,8 @@ interface Session {
   /** Whether the front-end has shown that it received the grant. */
   confirmed: boolean;
   /** An invalidation that the holder has yet to acknowledge, if there is any. Only one at a time is timed. */
-  unacknowledged: Asked | undefined;
-  lastAsked: Asked;
+  unacknowledged: SentInvalidation | undefined;
+  lastUncovered: SentInvalidation;
   /** The latest invalidation, covered or not. */
   lastSent: LogIndex;
   /** The items of all open claims, and the number of the newest claim. Undefined if no claim is open. */
@@ -144,7 +144,7 @@ export class LeaseTable {
       expiresAtMs: 0,
       confirmed: false,
       unacknowledged: undefined,
-      lastAsked: { index: logIndex(0), at: now },
+      lastUncovered: { index: logIndex(0), at: now },
       lastSent: logIndex(0),
       claims: undefined,
     };
@@ -170,7 +170,7 @@ export class LeaseTable {
     held.confirmed = true;
     if (held.unacknowledged !== undefined && held.unacknowledged.index <= index) {
       this.#penalizeIfSlow(link, held);
-      held.unacknowledged = index < held.lastAsked.index ? held.lastAsked : undefined;
+      held.unacknowledged = index < held.lastUncovered.index ? held.lastUncovered : undefined;
     }
     // All entries after the last one that required an acknowledgement are covered by claims.
     const includesCovered = held.unacknowledged === undefined && held.lastSent > index;
@@ -240,20 +240,20 @@ export class LeaseTable {
     this.#body.reset();
     serviceFrames.invalidation.write(this.#body, { index, position, scope });
     const body = this.#body.peek();
-    const asked = { index, at: this.#host.now() };
+    const sent = { index, at: this.#host.now() };
     const acknowledging: number[] = [];
     for (const [link, session] of this.#sessions) {
       const { claims, expiresAtMs } = session;
       session.lastSent = index;
-      if (expiresAtMs <= asked.at) this.#expire(link);
+      if (expiresAtMs <= sent.at) this.#expire(link);
       else if (claims !== undefined && toClaim?.every((item) => isClaimed(claims.keys, item))) {
         link.sendWithNext(encodedCoveredInvalidation, body);
         // Acknowledgements are cumulative, so this one must wait for those of earlier entries.
         if (session.unacknowledged === undefined) acknowledging.push(session.number);
       } else {
         link.send(encodedInvalidation, body);
-        session.lastAsked = asked;
-        session.unacknowledged ??= asked;
+        session.lastUncovered = sent;
+        session.unacknowledged ??= sent;
       }
     }
     // Acknowledge last, because the log may commit during the call.

@@ -35,14 +35,19 @@ import { archivedBy, rulesKnownBy } from "../../storage/state-copy/copy-client.t
 import { CopySource } from "../../storage/state-copy/copy-source.ts";
 import { type CopiedState, copyState } from "../../storage/state-copy/copy-state.ts";
 import type { Digest } from "../../storage/store/port.ts";
-import { acceptorFor } from "./acceptor.ts";
+import { createAcceptor } from "./acceptor.ts";
 import type { BootstrapCommands } from "./bootstrapper.ts";
-import { commitEvents, diskSpaceEvents, type StoreRecovery, storeRecovery } from "./events.ts";
+import {
+  createCommitReporter,
+  createDiskSpaceReporter,
+  type StoreRecovery,
+  trackStoreRecovery,
+} from "./events.ts";
 import { type OpenedLog, openLog } from "./open-log.ts";
 import { Replica } from "./replica.ts";
 import { crashAdvice, damageAdvice, deploymentOf, isOnlyCopy, rescueAdvice } from "./rescue-advice.ts";
-import { divergedAt, isConfirmed } from "./state-comparison.ts";
-import { orderSamples, orderStatus } from "./status.ts";
+import { divergedAt, isPublishedByAll } from "./state-comparison.ts";
+import { replicaSamples, replicaStatus } from "./status.ts";
 
 const divergenceCheckMs = 5_000;
 
@@ -53,7 +58,7 @@ const lastFlushMs = 10_000;
  * SQLite checkpoints its write-ahead log after this many pages (of `bytes` each): as many as fit into a segment of
  * the replicated log, within these bounds. A checkpoint of 16 MiB delayed the log's writes to the same disk by up to 90 ms.
  */
-const checkpointPages = { least: 32, most: 512, bytes: 4_096 } as const;
+const checkpointPages = { min: 32, max: 512, bytes: 4_096 } as const;
 
 /** Loaded only by a replica that has no peers and has lost its database. The module reads real files, which the simulator lacks. */
 const loadLostDatabase = () => import("../../storage/backup/lost-database.ts");
@@ -81,7 +86,7 @@ const peersOf = ({ members, config }: ReplicaContext): readonly ServiceAddress[]
   members.filter(({ id }) => id !== config.id);
 
 /** Resolves once the replica listens and takes part in its group. */
-export async function startOrder(config: OrderConfig, host: ProcessHost): Promise<RunningProcess> {
+export async function startOrderReplica(config: OrderConfig, host: ProcessHost): Promise<RunningProcess> {
   const { cluster, name, id, directory } = config;
   const random = seededRandom(randomBytes(6).readUIntLE(0, 6));
   const storage = await openStorage(config, host, random);
@@ -132,7 +137,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
 
 /** Opens the store and the log. Rejects with `OperatingFailure` if either is unusable. */
 async function openStorage(config: OrderConfig, host: ProcessHost, random: Random): Promise<ReplicaStorage> {
-  const reportSpace = diskSpaceEvents(host);
+  const reportSpace = createDiskSpaceReporter(host);
   let onStoreSpace = (hasRoom: boolean): void => reportSpace("store", hasRoom);
   const { needsRebuild, ...loaded } = await openStore(config, host, (isFull) => onStoreSpace(!isFull));
   const { store, stored, market } = loaded;
@@ -155,7 +160,12 @@ async function openStorage(config: OrderConfig, host: ProcessHost, random: Rando
     onWentBack: () => {
       host.reached?.(market.position);
       flushThen(() =>
-        host.fatal(new OperatingFailure("unavailable", "The log on the engine has less than before.")),
+        host.fatal(
+          new OperatingFailure(
+            "unavailable",
+            "The external engine has lost data, or now holds a different log. The next start checks whether applied entries are missing.",
+          ),
+        ),
       );
     },
   }).catch((error: unknown) => {
@@ -170,7 +180,7 @@ async function openStorage(config: OrderConfig, host: ProcessHost, random: Rando
     ...loaded,
     openedLog,
     recovery: needsRebuild
-      ? storeRecovery(host, openedLog.log.lastIndex, () => finishRebuild(store, config.directory))
+      ? trackStoreRecovery(host, openedLog.log.lastIndex, () => finishRebuild(store, config.directory))
       : undefined,
     onLostLog: (lost) => {
       const failure = reportLostLog(lost);
@@ -189,7 +199,7 @@ async function openStore(
   onFull: (full: boolean) => void,
 ): Promise<LoadedStore & { readonly needsRebuild: boolean }> {
   const { directory } = config;
-  const { least, most, bytes } = checkpointPages;
+  const { min, max, bytes } = checkpointPages;
   const { setAside, ...loaded } = await openSqliteStore({
     dir: directory,
     identity: { cluster: config.cluster, replica: config.id },
@@ -203,7 +213,7 @@ async function openStore(
       else host.fatal(error);
     },
     onFull,
-    checkpointPages: Math.min(most, Math.max(least, Math.floor(config.segmentBytes / bytes))),
+    checkpointPages: Math.min(max, Math.max(min, Math.floor(config.segmentBytes / bytes))),
   }).catch(async (error: unknown) => {
     if (!(error instanceof StoreDamage)) throw error;
     const { lossAdvice } = await loadLostDatabase();
@@ -212,7 +222,7 @@ async function openStore(
   });
   if (setAside !== undefined) {
     const { reason: found, file = "another file" } = setAside;
-    const reason = `${found}. It was set aside as ${file}.`;
+    const reason = `${found}. It was quarantined as ${file}.`;
     host.emit({ kind: "recovery-started", what: "store", reason });
   }
   return { ...loaded, needsRebuild: setAside !== undefined };
@@ -261,7 +271,7 @@ function createReplica(
   onRepeatedCrash: (crash: Crash) => void,
 ): Replica {
   const { config, host, store, stored, market, recovery } = context;
-  const reportCommit = commitEvents(
+  const reportCommit = createCommitReporter(
     host,
     () => market,
     () => replica.leases,
@@ -273,7 +283,7 @@ function createReplica(
     applied: stored.index,
     copying: stored.copying,
     copyState: (atLeast, signal) => copyStateFromPeer(context, atLeast, signal),
-    rulesKnownElsewhere: () => rulesKnownBy(peersOf(context), context.copierHello),
+    rulesKnownByPeers: () => rulesKnownBy(peersOf(context), context.copierHello),
     bootstrapCommands,
     entryWork: config.entryWork,
     wallClock: marketNow,
@@ -346,7 +356,7 @@ function openListeners(
     "this replica's own address",
   );
   const accept = (connection: Connection): Acceptor =>
-    acceptorFor(connection, {
+    createAcceptor(connection, {
       cluster,
       replica,
       acceptPeer: openedLog.acceptPeer,
@@ -378,7 +388,7 @@ function supervisorHandlers(
 ): Omit<RunningProcess, "stop"> {
   const { log } = openedLog;
   const status = (): ProcessStatus => ({
-    ...orderStatus(log, replica, recovery?.underWay === true),
+    ...replicaStatus(log, replica, recovery?.isInProgress === true),
     ...(archiver && { archive: archiver.status }),
   });
   return {
@@ -388,7 +398,7 @@ function supervisorHandlers(
       if (store.behind === 0) store.flush().catch(() => {});
       return status();
     },
-    metrics: () => orderSamples(status(), log, replica, store),
+    metrics: () => replicaSamples(status(), log, replica, store),
     changeMembers: openedLog.changeMembers,
     leadOn: openedLog.leadOn,
     digest: async () => formatDigest(await store.digest()),
@@ -404,7 +414,8 @@ async function bootstrapCommandsOf({
   if (founding !== undefined) return (await import("./bootstrap-file.ts")).readBootstrapFile(founding);
   // The supervisor has validated the definition.
   const definition = market as MarketDefinition;
-  return (there) => Promise.resolve(bootstrapCommand(latestRules, definition, there, foundingItems));
+  return (existingItems) =>
+    Promise.resolve(bootstrapCommand(latestRules, definition, existingItems, foundingItems));
 }
 
 function formatDigest(digest: Digest): StateDigest {
@@ -429,7 +440,7 @@ function watchDivergence(
     if (published === confirmed) return;
     // If the supervisor does not respond, this process is about to end.
     const cluster = await host.cluster().catch(() => undefined);
-    if (cluster !== undefined && isConfirmed(published, cluster)) confirmed = published;
+    if (cluster !== undefined && isPublishedByAll(published, cluster)) confirmed = published;
     const position = cluster === undefined ? undefined : divergedAt(name, cluster);
     if (position === undefined) return;
     const message = `the state at position ${position} differs from that of the majority`;

@@ -13,7 +13,7 @@ import { EngineLog } from "../../replication/external/engine-log.ts";
 import type { OperatedLog } from "../../replication/log/operated-log.ts";
 import type { LoadedState } from "../../storage/store/port.ts";
 import type { Accept } from "./acceptor.ts";
-import { engineEvent, processEvent } from "./events.ts";
+import { fromEmbeddedLogEvent, fromEngineLogEvent } from "./events.ts";
 import { logDirectory } from "./format-replica.ts";
 
 export interface OpenedLog {
@@ -68,7 +68,7 @@ async function openEmbedded({ config, stored, random, host, onRoom }: OpenLogOpt
     onFatal: (error) => host.fatal(error),
     onEvent: (event) => {
       if (event.kind === "room") onRoom(event.room);
-      else host.emit(processEvent(event));
+      else host.emit(fromEmbeddedLogEvent(event));
     },
   });
   return {
@@ -103,14 +103,16 @@ async function openOnEngine(
     applied: { index: stored.index, term: stored.term },
     keptBytes: config.keptLogBytes,
     random,
-    onEvent: (event) => host.emit(engineEvent(event)),
+    onEvent: (event) => host.emit(fromEngineLogEvent(event)),
     fitness: () => host.fitness ?? "fit",
     onWentBack,
   });
   return {
     log,
     acceptPeer: () => {
-      throw new DecodeError("a replica with a log of its own connects to one whose log is on an engine");
+      throw new DecodeError(
+        "the peer has an embedded log, but this replica keeps its log on an external engine",
+      );
     },
     setReplicas: (replicas) => log.setMembers(idsOf(replicas)),
     // The engine keeps the log, so a replica is a member as soon as the others know its address.

@@ -21,7 +21,7 @@ export function orderFilter(
     ...(uses?.shippingMissed && { shippingMissed: true }),
     ...(customer !== undefined && { customer }),
     ...(reference !== undefined && { reference }),
-    ...(q !== undefined && { search: { text: q.toLowerCase(), items: itemsCalled(market, q) } }),
+    ...(q !== undefined && { search: { text: q.toLowerCase(), items: itemsMatching(market, q) } }),
     ...(fulfillment && { fulfillment }),
     ...(after !== undefined && { after: orderNumber(after) }),
     before: orderNumber(Math.min(before ?? market.nextOrder, market.nextOrder)),
@@ -32,7 +32,7 @@ export function orderFilter(
 }
 
 /** The items whose current name, sku or product is this text. */
-function itemsCalled(market: Market, text: string): ReadonlySet<number> {
+function itemsMatching(market: Market, text: string): ReadonlySet<number> {
   const items = [
     lookUpByCleanName(market, { kind: "name", name: text }),
     ...[text, text.toUpperCase()].map((sku) => lookUpItem(market, { kind: "sku", sku })),

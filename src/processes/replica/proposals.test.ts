@@ -10,10 +10,10 @@ import { Proposals } from "./proposals.ts";
 
 const command: Command = { kind: "open-session" };
 const bytes = encodeCommand(command);
-const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Proposals over a fake log, which is a list, and a link that records its answers. */
-function desk(options: { refuses?: OperatingFailure; parts?: number } = {}) {
+function createProposals(options: { refuses?: OperatingFailure; parts?: number } = {}) {
   const appended: { payload: Uint8Array; token: number }[] = [];
   const failed: string[] = [];
   const state: { fence: Term | undefined } = { fence: term(1) };
@@ -36,33 +36,33 @@ function desk(options: { refuses?: OperatingFailure; parts?: number } = {}) {
 }
 
 test("commands that arrive in the same turn form one entry", async () => {
-  const { appended, add } = desk();
+  const { appended, add } = createProposals();
   add(1, 2, 3);
-  await settled();
+  await nextTurn();
   assert.equal(appended.length, 1);
   assert.equal(decodeBatch((appended[0] as { payload: Uint8Array }).payload).commands.length, 3);
 });
 
 test("while two entries are in flight, commands collect for the next one, which is appended after a commit", async () => {
-  const { proposals, appended, add } = desk();
+  const { proposals, appended, add } = createProposals();
   for (const correlationId of [1, 2, 3, 4]) {
     add(correlationId);
-    await settled();
+    await nextTurn();
   }
   assert.equal(appended.length, 2);
   proposals.take((appended[0] as { token: number }).token);
-  await settled();
+  await nextTurn();
   assert.equal(appended.length, 3);
   assert.equal(decodeBatch((appended[2] as { payload: Uint8Array }).payload).commands.length, 2);
 });
 
 test("a leader's command for a tick overtakes queued commands, and replaces the one from an earlier tick", async () => {
-  const { proposals, appended, add } = desk();
+  const { proposals, appended, add } = createProposals();
   const tick: Command = { kind: "tick" };
   const offers = (id: number): Command => ({ kind: "make-offers", items: [itemId(id)] });
   add(1);
   for (const own of [tick, offers(1), tick, offers(2)]) proposals.add(own, encodeCommand(own), undefined);
-  await settled();
+  await nextTurn();
   assert.deepEqual(
     appended.flatMap(({ payload }) => decodeBatch(payload).commands),
     [tick, offers(2), tick, command],
@@ -70,9 +70,9 @@ test("a leader's command for a tick overtakes queued commands, and replaces the 
 });
 
 test("the submitters of a committed entry can be taken only once", async () => {
-  const { proposals, appended, add } = desk();
+  const { proposals, appended, add } = createProposals();
   add(7, 8);
-  await settled();
+  await nextTurn();
   const { token } = appended[0] as { token: number };
   assert.deepEqual(
     proposals.take(token)?.submitters.map((submitter) => submitter?.correlationId),
@@ -82,40 +82,40 @@ test("the submitters of a committed entry can be taken only once", async () => {
 });
 
 test("when leadership ends, appended commands fail as unknown and waiting ones as not carried out", async () => {
-  const { proposals, failed, add } = desk();
+  const { proposals, failed, add } = createProposals();
   add(1);
-  await settled();
+  await nextTurn();
   add(2);
-  await settled();
+  await nextTurn();
   add(3);
   proposals.abandon();
   assert.deepEqual(failed, ["1 outcome-unknown", "2 outcome-unknown", "3 not-leader"]);
 });
 
 test("if the log refuses an entry, its submitters get the log's failure code", async () => {
-  const { failed, add } = desk({ refuses: new OperatingFailure("unavailable", "full") });
+  const { failed, add } = createProposals({ refuses: new OperatingFailure("unavailable", "full") });
   add(1, 2);
-  await settled();
+  await nextTurn();
   assert.deepEqual(failed, ["1 unavailable", "2 unavailable"]);
 });
 
 test("without a term to append in, every submitter is told that this replica does not lead", async () => {
-  const { appended, failed, state, add } = desk();
+  const { appended, failed, state, add } = createProposals();
   state.fence = undefined;
   add(1, 2);
-  await settled();
+  await nextTurn();
   assert.deepEqual(appended, []);
   assert.deepEqual(failed, ["1 not-leader", "2 not-leader"]);
 });
 
 test("beyond the limit of waiting commands, further ones are refused and certainly not carried out", () => {
-  const { failed, add } = desk();
+  const { failed, add } = createProposals();
   for (let correlationId = 1; correlationId <= 100_001; correlationId++) add(correlationId);
   assert.deepEqual(failed, ["100001 unavailable"]);
 });
 
 test("large orders are split over several entries, each applied without a pause, and keep their sequence", async () => {
-  const { proposals, appended } = desk();
+  const { proposals, appended } = createProposals();
   const lines = Array.from(
     { length: 100 },
     () => ({ item: { kind: "id", id: itemId(1) }, quantity: 1 }) as const,
@@ -127,7 +127,7 @@ test("large orders are split over several entries, each applied without a pause,
   for (const order of orders) proposals.add(order, encodeCommand(order), undefined);
   const commands: Command[] = [];
   for (let taken = 0; commands.length < orders.length; taken++) {
-    await settled();
+    await nextTurn();
     const { payload, token } = appended[taken] ?? assert.fail("no further entry");
     const entry = decodeBatch(payload).commands;
     assert.ok(entry.reduce((sum, command) => sum + commandWork(command), 0) <= workPerTurn);
@@ -138,9 +138,9 @@ test("large orders are split over several entries, each applied without a pause,
 });
 
 test("the size of the orders that commands refer to counts towards the work limits of entries and of the queue", async () => {
-  const { appended, failed, add } = desk({ parts: 1_000 });
+  const { appended, failed, add } = createProposals({ parts: 1_000 });
   for (let correlationId = 0; correlationId < 2_000; correlationId++) add(correlationId);
-  await settled();
+  await nextTurn();
   assert.deepEqual(
     appended.map(({ payload }) => decodeBatch(payload).commands.length),
     [2, 2],

@@ -121,7 +121,7 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
  */
 function encodeOrders({ numbers, rows, next }: OrdersPage, supportsNext: boolean): Page {
   if (next !== undefined && !supportsNext && numbers.length === 0) {
-    throw new OperatingFailure("unavailable", "The search for these orders takes too long.");
+    throw new OperatingFailure("unavailable", "The order search timed out before it found a match.");
   }
   const page = new ByteWriter(rows.length + 8);
   page.varint(numbers.length);

@@ -23,12 +23,12 @@ import { MemoryLogGroup } from "../../replication/log/memory-log.test-support.ts
 import type { CopiedState } from "../../storage/state-copy/copy-state.ts";
 import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import { CatalogLink } from "./catalog-link.ts";
+import { ControlledLog } from "./controlled-log.test-support.ts";
 import { FakeConnection } from "./fake-connection.test-support.ts";
 import { FrontendLink } from "./frontend-link.ts";
 import { Replica, type ReplicaOptions } from "./replica.ts";
-import { SteeredLog } from "./steered-log.test-support.ts";
 
-interface Start {
+interface StartOptions {
   readonly behind?: LogIndex;
   readonly copying?: boolean;
   readonly copyState?: ReplicaOptions["copyState"];
@@ -48,8 +48,8 @@ function groupOf(t: TestContext, definition: MarketDefinition = goods) {
     clockMs += ms;
   };
   const logs = new MemoryLogGroup();
-  const start = (id: ReplicaId, { behind, copying = false, copyState, shipper }: Start = {}) => {
-    const log = new SteeredLog(logs.join(id), behind);
+  const start = (id: ReplicaId, { behind, copying = false, copyState, shipper }: StartOptions = {}) => {
+    const log = new ControlledLog(logs.join(id), behind);
     const store = openMemoryStore();
     const { promise: failed, reject } = Promise.withResolvers<never>();
     failed.catch(() => {});
@@ -61,7 +61,7 @@ function groupOf(t: TestContext, definition: MarketDefinition = goods) {
       copying,
       shipper,
       copyState: copyState ?? (() => assert.fail("nothing is to be copied")),
-      rulesKnownElsewhere: () => assert.fail("a market that is bootstrapped anew has the latest rules"),
+      rulesKnownByPeers: () => assert.fail("a market that is bootstrapped anew has the latest rules"),
       bootstrapCommands: async (there) => bootstrapCommand(latestRules, definition, there),
       wallClock: () => 1_000,
       onFatal: reject,
@@ -444,7 +444,7 @@ test("a leader predicts the position of an order whose session was opened under 
  * Creates a follower whose pauses between entries never time out. `order` resolves once the follower could have applied
  * the order.
  */
-async function restingFollower(t: TestContext) {
+async function pausingFollower(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { logs, start } = groupOf(t);
   const [leader, follower] = [start(replicaId(1)), start(replicaId(2))];
@@ -468,7 +468,7 @@ async function restingFollower(t: TestContext) {
 }
 
 test("a follower applies entries in bulk, and at once if a read waits for them", async (t) => {
-  const { leader, follower, order, settle } = await restingFollower(t);
+  const { leader, follower, order, settle } = await pausingFollower(t);
   const behind = await order();
   assert.ok(behind > 0);
   assert.equal(await order(), behind + 1);
@@ -483,7 +483,7 @@ test("a follower applies entries in bulk, and at once if a read waits for them",
 });
 
 test("a follower does not delay applying entries while a catalog is waiting, or cannot report whether it is", async (t) => {
-  const { leader, follower, order } = await restingFollower(t);
+  const { leader, follower, order } = await pausingFollower(t);
   const catalog = new CatalogLink(new FakeConnection());
   follower.replica.feed.follow(catalog);
   t.mock.timers.tick(20);
@@ -494,7 +494,7 @@ test("a follower does not delay applying entries while a catalog is waiting, or 
 });
 
 test("a follower does not pause between the small batches of a backlog", async (t) => {
-  const { follower, order, settle } = await restingFollower(t);
+  const { follower, order, settle } = await pausingFollower(t);
   follower.log.entriesPerBatch = 1;
   await order();
   await order();

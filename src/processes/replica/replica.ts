@@ -42,7 +42,7 @@ import { LostLog } from "../../replication/log/lost-log.ts";
 import type { ReplicatedLog } from "../../replication/log/port.ts";
 import type { Shipper } from "../../storage/archive/shipping/shipper.ts";
 import type { Store } from "../../storage/store/port.ts";
-import { invalidationOf, itemsToClaim, OrderItems, writeSetOf } from "./affected-items.ts";
+import { invalidationOf, itemsToClaim, OrderItemLookup, writeSetOf } from "./affected-items.ts";
 import { AppliedProgress } from "./applied-progress.ts";
 import { type AppliedEntry, Applier, type ApplierHost } from "./applier.ts";
 import { ApplyPace } from "./apply-pace.ts";
@@ -74,7 +74,7 @@ export interface ReplicaOptions {
    */
   readonly copyState: ApplierHost["copyState"];
   /** The newest version of the rules that all other replicas and the processes connected to them support. */
-  readonly rulesKnownElsewhere: () => Promise<number>;
+  readonly rulesKnownByPeers: () => Promise<number>;
   /** The commands that create the market in an empty log. */
   readonly bootstrapCommands: BootstrapCommands;
   /** The limit on the work of one entry, for tests. */
@@ -129,7 +129,7 @@ export class Replica {
   readonly #market: Market;
   readonly #applied: AppliedProgress;
   readonly #proposals: Proposals;
-  readonly #orderItems: OrderItems;
+  readonly #orderItems: OrderItemLookup;
   readonly #applier: Applier;
   readonly #readHost: ReplicaReadHost;
   readonly #links = new Set<FrontendLink>();
@@ -158,7 +158,7 @@ export class Replica {
     this.#options = options;
     this.#log = log;
     this.#market = market;
-    this.#applied = new AppliedProgress(options.applied, market.position, () => this.pace.hurry());
+    this.#applied = new AppliedProgress(options.applied, market.position, () => this.pace.endPause());
     this.#announced = this.#announcement();
     this.leases = new LeaseTable({
       leases: log.leases,
@@ -185,11 +185,11 @@ export class Replica {
     this.#tracer =
       options.traceHost &&
       new EntryTracer({ process: options.traceHost, log, market, now: () => performance.now() });
-    this.#orderItems = new OrderItems(store);
+    this.#orderItems = new OrderItemLookup(store);
     this.#rulesUpgrade = new RulesUpgrade({
       market,
-      knownHere: () => this.knownRules,
-      knownElsewhere: options.rulesKnownElsewhere,
+      knownLocally: () => this.knownRules,
+      knownByPeers: options.rulesKnownByPeers,
       propose: (command) => this.#propose(command),
     });
     this.#readHost = {
@@ -313,7 +313,7 @@ export class Replica {
     for (let i = 0; i < count; i++) this.#propose({ kind: "tick" });
     for (const command of proposedWithTick(this.#market)) this.#propose(command);
     do {
-      assert(this.#leaderTerm !== undefined && this.#fence() !== undefined, "only a leader skips ticks");
+      assert(this.#leaderTerm !== undefined && this.#fence() !== undefined, "only the leader can skip ticks");
       for (const kind of schema.commands) this.#proposeDue(kind);
       const last = this.#leaderTerm.position + this.#proposals.waiting;
       while (this.#market.position < last)
@@ -411,7 +411,7 @@ export class Replica {
         if (this.#log.leadership.term !== term || this.#isLogLost) return;
         const leaderTerm = new LeaderTerm(term, this.#market.position);
         this.#leaderTerm = leaderTerm;
-        this.pace.hurry();
+        this.pace.endPause();
         this.#bootstrapper = this.#createBootstrapper(leaderTerm);
         this.#bootstrapper.proceed();
         this.#announce();
@@ -436,7 +436,7 @@ export class Replica {
     this.#isLogLost = true;
     this.#proposals.abandon();
     this.#announce();
-    const found = `The log ends at position ${position}, but the market had reached position ${highest}: it was replaced by an older copy, or has lost its end.`;
+    const found = `The log ends at position ${position}, but the market had reached position ${highest}: the log was replaced by an older copy, or its last entries were lost.`;
     this.#options.onLostLog?.(new LostLog(found));
   }
 
@@ -499,7 +499,10 @@ export class Replica {
   /** All appends of this replica go through here, so that it can count the positions of its commands. */
   #append(payload: Uint8Array, commands: readonly Command[], fence: Term, token: number): void {
     const leaderTerm = this.#leaderTerm;
-    assert(leaderTerm?.term === fence, () => `append in term ${fence}, in which this replica does not lead`);
+    assert(
+      leaderTerm?.term === fence,
+      () => `cannot append in term ${fence}, in which this replica does not lead`,
+    );
     const index = this.#log.append(payload, fence, token);
     const writeSet = writeSetOf(this.#market, commands, leaderTerm.unapplied, this.#orderItems.itemsOfOrder);
     leaderTerm.appended(index, commands.length, writeSet);

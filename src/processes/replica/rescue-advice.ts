@@ -25,13 +25,13 @@ export function damageAdvice({ message }: Error, config: OrderConfig): string {
   return [
     `${message}.`,
     "The next start rebuilds the database by itself if the log was never compacted, or with --auto-restore. Otherwise:",
-    ...rebuildSteps({ ...deploymentOf(config), readable: config.name }),
+    ...rebuildSteps({ ...deploymentOf(config), readableReplica: config.name }),
   ].join("\n");
 }
 
-/** Tells the operator how to rescue a market whose log is lost. `found` says what is wrong with the log. */
-export function rescueAdvice(found: string, config: OrderConfig, market: Market): string {
-  const refusal = `${found} The market does not continue from this log, because it would sell the same units again.`;
+/** Tells the operator how to rescue a market whose log is lost. `problem` says what is wrong with the log. */
+export function rescueAdvice(problem: string, config: OrderConfig, market: Market): string {
+  const refusal = `${problem} The market does not continue from this log, because it would sell the same units again.`;
   return `${refusal}\n${restoreSteps(config, market)}`;
 }
 
@@ -43,16 +43,16 @@ export function crashAdvice(
   highestPosition: number,
 ): string {
   const { name, directory } = config;
-  const found = `It crashed repeatedly, because ${error}\nIts log in ${join(dirname(directory), "logs")} has the stack.`;
+  const problem = `It crashed repeatedly, because ${error}\nIts log in ${join(dirname(directory), "logs")} has the stack trace.`;
   const repair =
     config.orders.length === 1
       ? "install the version that applied it, and restart the market."
       : `install the version that applied it and run \`bazaar start ${name}\`, or rebuild its database with \`bazaar repair ${name}\`.`;
   if (highestPosition > market.position)
-    return `${found}\nThe market has applied that entry before, so a restore from ${name} could lose orders. Instead, ${repair}`;
+    return `${problem}\nThe market has applied that entry before, so a restore from ${name} could lose orders. Instead, ${repair}`;
   return [
-    found,
-    `${config.isStandalone ? "This" : `If other replicas have got beyond position ${market.position}, do not restore: ${repair}\nOtherwise this`} is a bug in Bazaar, and there are two ways back. Both keep every acknowledged order.`,
+    problem,
+    `${config.isStandalone ? "This" : `If other replicas are already beyond position ${market.position}, do not restore: ${repair}\nOtherwise this`} is a bug in Bazaar, and there are two ways to recover. Both keep every acknowledged order.`,
     "1. Install a fixed version, and restart the market. It continues with that entry.",
     "2. Restore the state before that entry, and never start the old data directory again. The same command would crash the restored market too, so stop its sender first.",
     restoreSteps(config, market),
@@ -66,7 +66,7 @@ function restoreSteps(config: OrderConfig, market: Market): string {
   const deployment = { ...deploymentOf(config), isOnEngine: engine !== undefined, isRunning: !isStandalone };
   const onEngine = [
     "Run the first command on every host. NEW_LOG is the engine's address with a new name, as in etcd://HOSTS/second or",
-    "postgres://HOSTS/DATABASE?name=second. Give `restore` the --host-name, if you chose one.",
+    "postgres://HOSTS/DATABASE?name=second. If you chose a --host-name, pass it to `restore` too.",
     "The other hosts then use --join with that address, and an empty data directory. See docs/several-machines.md.",
   ];
   const folder = archive && shellWord(`${archive.location.replace(/\/+$/, "")}/${cluster}`);
@@ -82,13 +82,13 @@ function restoreSteps(config: OrderConfig, market: Market): string {
   }
   const choice = isOnlyCopy(config)
     ? "its database"
-    : "the failed replica with the highest position. If that is this one";
+    : "the failed replica with the highest position. If that is this replica";
   return [
     `${name} has ${orders} ${orders === 1 ? "order" : "orders"}, up to position ${position}. Restore the market from ${choice}:`,
     ...rescueSteps(deployment, { replica: name }),
     ...(folder === undefined
       ? []
-      : ["If the archive has later sales, that start is refused, and says how to restore them."]),
+      : ["If the archive has later sales, `up` refuses to start, and says how to restore them."]),
     ...(engine === undefined ? [] : onEngine),
   ].join("\n");
 }

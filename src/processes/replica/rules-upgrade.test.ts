@@ -15,14 +15,14 @@ import { Replica } from "./replica.ts";
 import { RulesUpgrade } from "./rules-upgrade.ts";
 
 /** A host whose requests to other replicas are answered by the test. */
-function steered(here = latestRules) {
+function createUpgrade(here = latestRules) {
   const questions: PromiseWithResolvers<number>[] = [];
   const proposed: Command[] = [];
   const host = {
     market: { rules: rulesOf(1) },
     here,
-    knownHere: () => host.here,
-    knownElsewhere: () => {
+    knownLocally: () => host.here,
+    knownByPeers: () => {
       const question = Promise.withResolvers<number>();
       questions.push(question);
       return question.promise;
@@ -44,7 +44,7 @@ function steered(here = latestRules) {
 const newest: Command = { kind: "adopt-rules", version: latestRules };
 
 test("new rules are proposed only when every participant supports them", async () => {
-  const { proposed, answered } = steered();
+  const { proposed, answered } = createUpgrade();
   await answered(1);
   assert.deepEqual(proposed, []);
   await answered(latestRules);
@@ -52,7 +52,7 @@ test("new rules are proposed only when every participant supports them", async (
 });
 
 test("other replicas are not asked while a process connected to this one does not support the rules", async () => {
-  const { host, rulesUpgrade, questions, proposed, answered } = steered(1);
+  const { host, rulesUpgrade, questions, proposed, answered } = createUpgrade(1);
   await rulesUpgrade.proposeIfSupported();
   assert.equal(questions.length, 0);
   host.here = latestRules;
@@ -61,7 +61,7 @@ test("other replicas are not asked while a process connected to this one does no
 });
 
 test("a process that connects during the version check is taken into account", async () => {
-  const { host, rulesUpgrade, questions, proposed } = steered();
+  const { host, rulesUpgrade, questions, proposed } = createUpgrade();
   const checked = rulesUpgrade.proposeIfSupported();
   host.here = 1;
   questions[0]?.resolve(latestRules);
@@ -70,7 +70,7 @@ test("a process that connects during the version check is taken into account", a
 });
 
 test("only one version check runs at a time, and none once the market has the newest rules", async () => {
-  const { host, rulesUpgrade, questions, proposed } = steered();
+  const { host, rulesUpgrade, questions, proposed } = createUpgrade();
   const checked = rulesUpgrade.proposeIfSupported();
   await rulesUpgrade.proposeIfSupported();
   assert.equal(questions.length, 1);
@@ -123,7 +123,7 @@ function earlierMarket(t: TestContext) {
       applied: logIndex(0),
       copying: false,
       copyState: () => assert.fail("nothing is to be copied"),
-      rulesKnownElsewhere: () => {
+      rulesKnownByPeers: () => {
         const question = Promise.withResolvers<number>();
         questions.push(question);
         return question.promise;

@@ -13,9 +13,9 @@ import type { Market } from "../../market/state/market.ts";
 export interface RulesUpgradeHost {
   readonly market: Pick<Market, "rules">;
   /** The newest version that this replica and every process connected to it support. */
-  knownHere(): number;
-  /** The lowest `knownHere` of all other replicas. Never rejects. */
-  knownElsewhere(): Promise<number>;
+  knownLocally(): number;
+  /** The lowest `knownLocally` of all other replicas. Never rejects. */
+  knownByPeers(): Promise<number>;
   /** Proposes the command if this replica still leads. */
   propose(command: Command): void;
 }
@@ -30,11 +30,11 @@ export class RulesUpgrade {
 
   /** The leader calls this periodically. */
   async proposeIfSupported(): Promise<void> {
-    const { market, knownHere, knownElsewhere, propose } = this.#host;
+    const { market, knownLocally, knownByPeers, propose } = this.#host;
     const isNewer = (known: number): boolean => known > market.rules.version;
-    if (this.#asking || !isNewer(latestRules) || !isNewer(knownHere())) return;
+    if (this.#asking || !isNewer(latestRules) || !isNewer(knownLocally())) return;
     this.#asking = true;
-    const known = Math.min(await knownElsewhere(), knownHere());
+    const known = Math.min(await knownByPeers(), knownLocally());
     this.#asking = false;
     if (isNewer(known)) propose({ kind: "adopt-rules", version: known });
   }

@@ -1,48 +1,54 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { compareStates, divergedAt, outvoted, type StateSighting } from "./state-comparison.ts";
+import { compareStates, divergedAt, minorityReplicas, type ReplicaHash } from "./state-comparison.ts";
 
-const saw = (name: string, position: number, hash: string): StateSighting => ({ name, position, hash });
+const hashAt = (name: string, position: number, hash: string): ReplicaHash => ({ name, position, hash });
 const names = ["order-1", "order-2"];
 
 test("replicas are compared at the highest position for which all hashes are known", () => {
   const sightings = [
-    saw("order-1", 1_024, "aa"),
-    saw("order-1", 2_048, "bb"),
-    saw("order-1", 2_100, "cc"),
-    saw("order-2", 1_024, "aa"),
-    saw("order-2", 2_048, "bb"),
+    hashAt("order-1", 1_024, "aa"),
+    hashAt("order-1", 2_048, "bb"),
+    hashAt("order-1", 2_100, "cc"),
+    hashAt("order-2", 1_024, "aa"),
+    hashAt("order-2", 2_048, "bb"),
   ];
   assert.deepEqual(compareStates(names, sightings), { kind: "equal", position: 2_048, hash: "bb" });
 });
 
 test("a difference is found even if the replicas agree at a higher position", () => {
   const sightings = [
-    saw("order-1", 2, "xx"),
-    saw("order-2", 2, "xx"),
-    saw("order-1", 1, "aa"),
-    saw("order-2", 1, "bb"),
+    hashAt("order-1", 2, "xx"),
+    hashAt("order-2", 2, "xx"),
+    hashAt("order-1", 1, "aa"),
+    hashAt("order-2", 1, "bb"),
   ];
   const found = compareStates(names, sightings);
   assert.equal(found.kind === "different" && found.position, 1);
 });
 
 test("two different hashes of one replica at the same position are a difference", () => {
-  const found = compareStates(["order-1"], [saw("order-1", 7, "aa"), saw("order-1", 7, "bb")]);
+  const found = compareStates(["order-1"], [hashAt("order-1", 7, "aa"), hashAt("order-1", 7, "bb")]);
   assert.equal(found.kind, "different");
 });
 
 test("without a common position there is no result", () => {
-  const apart = [saw("order-1", 1, "aa"), saw("order-2", 2, "bb")];
+  const apart = [hashAt("order-1", 1, "aa"), hashAt("order-2", 2, "bb")];
   assert.deepEqual(compareStates(names, apart), { kind: "no-common-position" });
 });
 
 test("the replica that differs from a majority is named; without a majority, none is", () => {
-  const third = saw("order-3", 7, "aa");
-  assert.deepEqual(outvoted([saw("order-1", 7, "aa"), saw("order-2", 7, "bb"), third]), ["order-2"]);
-  assert.deepEqual(outvoted([saw("order-1", 7, "aa"), saw("order-2", 7, "bb")]), []);
-  assert.deepEqual(outvoted([saw("order-1", 7, "aa"), saw("order-2", 7, "bb"), third], 5), [], "two of five");
+  const third = hashAt("order-3", 7, "aa");
+  assert.deepEqual(minorityReplicas([hashAt("order-1", 7, "aa"), hashAt("order-2", 7, "bb"), third]), [
+    "order-2",
+  ]);
+  assert.deepEqual(minorityReplicas([hashAt("order-1", 7, "aa"), hashAt("order-2", 7, "bb")]), []);
+  assert.deepEqual(
+    minorityReplicas([hashAt("order-1", 7, "aa"), hashAt("order-2", 7, "bb"), third], 5),
+    [],
+    "two of five",
+  );
 });
 
 /** Order replicas that published these hashes, at positions 1024, 2048, …. */

@@ -5,7 +5,7 @@
 import type { ClusterStatus } from "../../protocol/process.ts";
 
 /** The hash of one replica's state at one position. */
-export interface StateSighting {
+export interface ReplicaHash {
   readonly name: string;
   readonly position: number;
   /** The state hash, as 32 hexadecimal digits. */
@@ -15,12 +15,12 @@ export interface StateSighting {
 type ReplicaStatus = ClusterStatus["processes"][number];
 
 /** The hashes that a replica publishes at fixed positions: every 1,024 commands, of which it keeps the last sixteen. */
-function publishedHashes({ name, hashes = [] }: ReplicaStatus): readonly StateSighting[] {
+function publishedHashes({ name, hashes = [] }: ReplicaStatus): readonly ReplicaHash[] {
   return hashes.map((published) => ({ name, ...published }));
 }
 
 /** All state hashes in a replica's status. */
-export function sightingsOf(status: ReplicaStatus): readonly StateSighting[] {
+export function replicaHashesOf(status: ReplicaStatus): readonly ReplicaHash[] {
   const { name, position, stateHash } = status;
   const published = publishedHashes(status);
   if (position === undefined || stateHash === undefined) return published;
@@ -31,40 +31,33 @@ export type StateComparison =
   /** There is no position for which every replica's hash is known. */
   | { readonly kind: "no-common-position" }
   | { readonly kind: "equal"; readonly position: number; readonly hash: string }
-  | { readonly kind: "different"; readonly position: number; readonly hashes: readonly StateSighting[] };
+  | { readonly kind: "different"; readonly position: number; readonly hashes: readonly ReplicaHash[] };
 
 /** The hashes grouped by position, the highest first. */
-function byPosition(
-  sightings: readonly StateSighting[],
-): readonly (readonly [number, readonly StateSighting[]])[] {
-  const positions = new Map<number, StateSighting[]>();
-  for (const sighting of sightings) {
-    const at = positions.get(sighting.position);
-    if (at === undefined) positions.set(sighting.position, [sighting]);
-    else at.push(sighting);
+function byPosition(reports: readonly ReplicaHash[]): readonly (readonly [number, readonly ReplicaHash[]])[] {
+  const positions = new Map<number, ReplicaHash[]>();
+  for (const report of reports) {
+    const at = positions.get(report.position);
+    if (at === undefined) positions.set(report.position, [report]);
+    else at.push(report);
   }
   return [...positions].sort(([a], [b]) => b - a);
 }
 
 /**
- * Compare the replicas `names` at the highest position for which every hash is known. A difference between any two
+ * Compares the replicas `names` at the highest position for which every hash is known. A difference between any two
  * replicas, at any position, takes precedence: those replicas have diverged.
  */
-export function compareStates(
-  names: readonly string[],
-  sightings: readonly StateSighting[],
-): StateComparison {
+export function compareStates(names: readonly string[], reports: readonly ReplicaHash[]): StateComparison {
   let common: StateComparison = { kind: "no-common-position" };
-  for (const [position, there] of byPosition(sightings)) {
-    const [first] = there;
+  for (const [position, atPosition] of byPosition(reports)) {
+    const [first] = atPosition;
     if (first === undefined) continue;
-    if (there.some(({ hash }) => hash !== first.hash)) {
-      const perName = [
-        ...new Map(there.map((sighting) => [sighting.name + sighting.hash, sighting])).values(),
-      ];
+    if (atPosition.some(({ hash }) => hash !== first.hash)) {
+      const perName = [...new Map(atPosition.map((report) => [report.name + report.hash, report])).values()];
       return { kind: "different", position, hashes: perName };
     }
-    const seen = new Set(there.map(({ name }) => name));
+    const seen = new Set(atPosition.map(({ name }) => name));
     if (common.kind === "no-common-position" && names.every((name) => seen.has(name))) {
       common = { kind: "equal", position, hash: first.hash };
     }
@@ -74,12 +67,15 @@ export function compareStates(
 
 /**
  * Given hashes at one position, the replicas whose hash differs from that of a majority; none if no hash has a
- * majority. `of` is the number of all replicas, including those without a hash at this position.
+ * majority. `replicaCount` is the number of all replicas, including those without a hash at this position.
  */
-export function outvoted(hashes: readonly StateSighting[], of = hashes.length): readonly string[] {
+export function minorityReplicas(
+  hashes: readonly ReplicaHash[],
+  replicaCount = hashes.length,
+): readonly string[] {
   const holders = new Map<string, string[]>();
   for (const { name, hash } of hashes) holders.set(hash, [...(holders.get(hash) ?? []), name]);
-  const [majority] = [...holders].filter(([, names]) => names.length * 2 > of);
+  const [majority] = [...holders].filter(([, names]) => names.length * 2 > replicaCount);
   return majority === undefined
     ? []
     : hashes.filter(({ hash }) => hash !== majority[0]).map(({ name }) => name);
@@ -91,14 +87,14 @@ export function outvoted(hashes: readonly StateSighting[], of = hashes.length): 
  */
 export function divergedAt(name: string, { processes }: ClusterStatus): number | undefined {
   const replicas = processes.filter(({ role }) => role === "order");
-  const contradicted = byPosition(replicas.flatMap(publishedHashes)).find(([, there]) =>
-    outvoted(there, replicas.length).includes(name),
+  const divergence = byPosition(replicas.flatMap(publishedHashes)).find(([, atPosition]) =>
+    minorityReplicas(atPosition, replicas.length).includes(name),
   );
-  return contradicted?.[0];
+  return divergence?.[0];
 }
 
 /** Whether every replica has published its hash at this position, so that another comparison could find nothing new. */
-export const isConfirmed = (at: number, { processes }: ClusterStatus): boolean =>
+export const isPublishedByAll = (at: number, { processes }: ClusterStatus): boolean =>
   processes.every(
     ({ role, hashes = [] }) => role !== "order" || hashes.some(({ position }) => position === at),
   );

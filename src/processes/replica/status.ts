@@ -18,27 +18,27 @@ export function groupMembers(members: OperatedLog["members"]): readonly GroupMem
 }
 
 /** Describes what the replica is still recovering. Returns `undefined` if it is not recovering. */
-function recovering(log: OperatedLog, { copying }: Replica, refilling: boolean): string | undefined {
+function describeRecovery(log: OperatedLog, { copying }: Replica, isRebuilding: boolean): string | undefined {
   if (log.recovering !== undefined) {
     return `its log was lost; it does not vote yet and waits for ${log.recovering}`;
   }
   if (copying) return "it needs a copy of the state of another replica";
-  return refilling ? "its database was set aside and is being rebuilt from the log" : undefined;
+  return isRebuilding ? "its database was quarantined and is being rebuilt from the log" : undefined;
 }
 
 /**
- * The status of an order replica. `refilling` means that the store is being rebuilt, and still lacks entries that the log had at
+ * The status of an order replica. `isRebuilding` means that the store is being rebuilt, and still lacks entries that the log had at
  * the start.
  */
-export function orderStatus(log: OperatedLog, replica: Replica, refilling: boolean): ProcessStatus {
+export function replicaStatus(log: OperatedLog, replica: Replica, isRebuilding: boolean): ProcessStatus {
   const { term, leader } = log.leadership;
-  const lacking = recovering(log, replica, refilling);
+  const recoveryText = describeRecovery(log, replica, isRebuilding);
   const paused = (log.leadership.leading ? schema.features : []).flatMap(
     (feature) => feature.paused?.(replica.market).map((each) => ({ feature: feature.name, ...each })) ?? [],
   );
   return {
     incarnation: log.incarnation,
-    state: lacking === undefined ? stateOf(log.role) : "recovering",
+    state: recoveryText === undefined ? stateOf(log.role) : "recovering",
     term,
     ...(leader !== undefined && { leader }),
     position: replica.market.position,
@@ -47,7 +47,7 @@ export function orderStatus(log: OperatedLog, replica: Replica, refilling: boole
     ...replica.hashes(),
     orders: orderCount(replica.market),
     rules: replica.market.rules.version,
-    ...(lacking !== undefined && { recovering: lacking }),
+    ...(recoveryText !== undefined && { recovering: recoveryText }),
     ...(replica.copying && { awaits: "state" }),
     ...(log.recovering !== undefined && { awaits: "log" }),
     ...(paused.length > 0 && { paused }),
@@ -61,10 +61,10 @@ export function orderStatus(log: OperatedLog, replica: Replica, refilling: boole
   };
 }
 
-const states: readonly ReplicaState[] = ["leader", "follower", "candidate", "recovering"];
+const replicaStates: readonly ReplicaState[] = ["leader", "follower", "candidate", "recovering"];
 
 /** The metrics of an order replica, besides those of every process. */
-export function orderSamples(
+export function replicaSamples(
   status: ProcessStatus,
   log: OperatedLog,
   { appliedIndex, market, proposals, leases, lists }: Replica,
@@ -72,7 +72,7 @@ export function orderSamples(
 ): readonly Sample[] {
   const files = log.stats;
   return [
-    ...states.map(
+    ...replicaStates.map(
       (state): Sample => ({
         name: "bazaar_replica_state",
         labels: { state },

@@ -57,7 +57,7 @@ export function answerReads<Host extends ReadHost>(
         else {
           host.applied
             .whenPosition(freshness.position)
-            .then(() => answerNow(request), refusal(requester, [request]));
+            .then(() => answerNow(request), failureReporter(requester, [request]));
         }
         break;
       case "latest":
@@ -72,7 +72,7 @@ export function answerReads<Host extends ReadHost>(
     () => {
       for (const request of latest) answerNow(request);
     },
-    refusal(requester, latest),
+    failureReporter(requester, latest),
   );
 }
 
@@ -82,7 +82,7 @@ export function refuseReads(requester: Requester, requests: readonly ReadRequest
 }
 
 /** Reports an operating failure to the requester. Any other error is a broken invariant and must end the process. */
-function refusal(requester: Requester, requests: readonly ReadRequest[]): (error: unknown) => void {
+function failureReporter(requester: Requester, requests: readonly ReadRequest[]): (error: unknown) => void {
   return (error) => {
     if (!(error instanceof OperatingFailure)) throw error;
     for (const { correlationId } of requests)
@@ -114,6 +114,6 @@ function answerRead<Host extends ReadHost>(
       task: found,
       position: () => host.applied.position,
     });
-  } else if (found instanceof Promise) found.then(send, refusal(requester, [request]));
+  } else if (found instanceof Promise) found.then(send, failureReporter(requester, [request]));
   else send(found);
 }

@@ -5,7 +5,7 @@ import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import { position } from "../../lib/units.ts";
 import { type ReadReply, serviceFrames } from "../service.ts";
-import { requesterAt, splitIntoFrames } from "./frame-batcher.ts";
+import { createRequester, splitIntoFrames } from "./frame-batcher.ts";
 
 const frameBytesMax = 1024 * 1024;
 
@@ -54,7 +54,7 @@ const rows = (correlationId: number, bytes: number): ReadReply => ({
 
 test("the answers of one turn are sent in one frame", async () => {
   const { frames, connection } = connectionWith(9);
-  const requester = requesterAt(connection);
+  const requester = createRequester(connection);
   requester.reply(rows(1, 3));
   requester.reply({ kind: "failed", correlationId: 2, code: "unavailable" });
   assert.equal(frames.length, 0);
@@ -69,7 +69,7 @@ test("the answers of one turn are sent in one frame", async () => {
 
 test("a requester that does not read its answers is disconnected", async () => {
   const { frames, closedBy, connection } = connectionWith(1);
-  const requester = requesterAt(connection);
+  const requester = createRequester(connection);
   for (let correlationId = 1; correlationId <= 3; correlationId++)
     requester.reply(rows(correlationId, frameBytesMax - 100));
   await Promise.resolve();

@@ -73,7 +73,7 @@ export interface Requester {
   readonly isBacklogged: boolean;
 }
 
-export function requesterAt(connection: Connection): Requester {
+export function createRequester(connection: Connection): Requester {
   const replies = new FrameBatcher<ReadReply>(connection, serviceFrames.readReplies, (reply) =>
     reply.kind === "rows" ? reply.rows.length : 0,
   );

@@ -30,7 +30,7 @@ function hello(cluster: string): ByteReader {
   return new ByteReader(body.finish());
 }
 
-const nothing = (): ByteReader => new ByteReader(new Uint8Array());
+const emptyBody = (): ByteReader => new ByteReader(new Uint8Array());
 
 test("a connection without a hello is closed after a timeout", async (t) => {
   const { socket } = accepted(t);
@@ -46,14 +46,14 @@ test("after the hello, all frames and the close go to the chosen acceptor, and t
   acceptor.frame(helloFrame.kind, hello("c"));
   t.mock.timers.tick(longMs);
   assert.equal(socket.destroyed, false);
-  acceptor.frame(laterFrame, nothing());
+  acceptor.frame(laterFrame, emptyBody());
   acceptor.closed();
   assert.deepEqual(seen, ["frontend-1", `frame ${laterFrame}`, "closed"]);
 });
 
 test("a frame before the hello is refused, and so is the hello of another cluster", (t) => {
   const { acceptor, seen } = accepted(t);
-  assert.throws(() => acceptor.frame(laterFrame, nothing()), DecodeError);
+  assert.throws(() => acceptor.frame(laterFrame, emptyBody()), DecodeError);
   assert.throws(() => acceptor.frame(helloFrame.kind, hello("d")), DecodeError);
   assert.deepEqual(seen, []);
 });

@@ -27,7 +27,8 @@ export function acceptAfterHello(
         acceptor.frame(kind, body);
         return;
       }
-      if (kind !== helloFrame.kind) throw new DecodeError(`a frame of kind ${kind} before the hello`);
+      if (kind !== helloFrame.kind)
+        throw new DecodeError(`the peer sent a frame of kind ${kind} before the hello`);
       const hello = readHello(body, cluster);
       connection.identify(hello.name);
       acceptor = accept(hello);

@@ -47,7 +47,10 @@ export class PositionWaiters {
 
   /** Sets the current position, which may skip any number of positions. */
   advance(position: Position): void {
-    assert(position >= this.#position, () => `from position ${this.#position} back to ${position}`);
+    assert(
+      position >= this.#position,
+      () => `the position must not decrease from ${this.#position} to ${position}`,
+    );
     this.#position = position;
     if (position < this.#lowestTarget) return;
     const due = this.#waiters.filter(({ target }) => target <= position);
@@ -63,7 +66,9 @@ export class PositionWaiters {
     if (position <= this.#position) return Promise.resolve();
     if (this.#closed) return Promise.reject(stoppingFailure());
     if (this.#waiters.length >= waitersMax) {
-      return Promise.reject(new OperatingFailure("unavailable", "Too many requests wait for a position."));
+      return Promise.reject(
+        new OperatingFailure("unavailable", "Too many reads are waiting for this process to catch up."),
+      );
     }
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const deadlineMs = this.#now() + orderTimes.readDeadlineMs;
@@ -89,7 +94,7 @@ export class PositionWaiters {
     if (due.length === 0) return;
     this.#setWaiters(firstAlive === -1 ? [] : this.#waiters.slice(firstAlive));
     for (const { target, reject } of due) {
-      reject(new OperatingFailure("unavailable", `Position ${target} is not reached yet.`));
+      reject(new OperatingFailure("unavailable", `Position ${target} was not reached in time.`));
     }
   }
 

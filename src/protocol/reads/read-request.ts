@@ -39,7 +39,7 @@ const freshnessKinds = [
 export type Freshness = OneOf<typeof freshnessKinds>;
 
 const kindOf = ({ kind }: { readonly kind: string }): string => kind;
-const [text, count] = [optionalWithMarker(string), optionalWithMarker(varint())];
+const [optionalText, optionalCount] = [optionalWithMarker(string), optionalWithMarker(varint())];
 
 const itemByName = member("kind", "item", 0, { item: string });
 const itemById = member("kind", "item", 1, { item: varint() });
@@ -57,7 +57,7 @@ const itemQueries = [
   } as Member<{ readonly kind: "item"; readonly item: string | number }>,
   /** Items above the id `after` whose name or title contains `q`. */
   extendedMember(
-    member("kind", "items", 2, { topic: text, q: text, after: varint(), limit: varint() }),
+    member("kind", "items", 2, { topic: optionalText, q: optionalText, after: varint(), limit: varint() }),
     50,
     laterFilters,
   ),
@@ -68,13 +68,13 @@ const itemQueries = [
   extendedMember(
     member("kind", "ranked-items", 12, {
       sort: choice(["id", "name", "stock", "sales"]),
-      topic: text,
-      q: text,
-      maxQuantity: count,
+      topic: optionalText,
+      q: optionalText,
+      maxQuantity: optionalCount,
       retired: boolean,
       /** The pagination cursor: the sort value, as text, and the id of the previous page's last item. */
-      afterValue: text,
-      afterId: count,
+      afterValue: optionalText,
+      afterId: optionalCount,
       limit: varint(),
     }),
     51,
@@ -87,11 +87,11 @@ const itemQueryKinds: ReadonlySet<string> = new Set(itemQueries.map(({ name }) =
 export const isItemQuery = (query: Query): query is ItemQuery => itemQueryKinds.has(query.kind);
 
 const orderFilter = {
-  item: text,
-  customer: text,
-  reference: text,
-  after: count,
-  before: count,
+  item: optionalText,
+  customer: optionalText,
+  reference: optionalText,
+  after: optionalCount,
+  before: optionalCount,
   limit: varint(),
 };
 /**
@@ -101,22 +101,22 @@ const orderFilter = {
 const withinMs = varint();
 /** The filter by time, in Unix milliseconds. Since version 4 of the rules. */
 const time = record("conditions", {
-  since: count,
-  until: count,
+  since: optionalCount,
+  until: optionalCount,
   status: optionalWithMarker(choice(["filled", "cancelled"])),
 });
 
 /** This filter needs version 9 of the rules. */
 const search = record("a search", {
-  q: text,
+  q: optionalText,
   fulfillment: optionalWithMarker(list(choice(fulfillmentStates), 1)),
 });
 
 /** This filter needs version 10 of the rules. */
 const uses = record("a used item", { item: string, shippingMissed: optional(1, constant(true)) });
 
-const firstOrders = member("kind", "orders", 4, orderFilter);
-type OrdersQuery = ValueOf<typeof firstOrders> & {
+const originalOrdersQuery = member("kind", "orders", 4, orderFilter);
+type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
   readonly withinMs?: number;
   readonly time?: Described<typeof time>;
   readonly search?: Described<typeof search>;
@@ -124,8 +124,8 @@ type OrdersQuery = ValueOf<typeof firstOrders> & {
 };
 
 /** The encodings of a query for a list of orders. They share one kind, so they are named by their codes. */
-const orderLists = [
-  firstOrders,
+const orderListEncodings = [
+  originalOrdersQuery,
   member("kind", "orders", 7, { withinMs, ...orderFilter }),
   member("kind", "orders", 13, { time, withinMs, ...orderFilter }),
   member("kind", "orders", 240, { search, time: optionalWithMarker(time), withinMs, ...orderFilter }),
@@ -142,7 +142,13 @@ const storeQueries = [
   member("kind", "order", 3, { number: varint() }),
   /** Changes after a position. Since version 4 of the rules. The reply has `next`, unless there is no such item or order. */
   extendedMember(
-    member("kind", "changes", 9, { item: text, customer: text, after: varint(), limit: varint(), withinMs }),
+    member("kind", "changes", 9, {
+      item: optionalText,
+      customer: optionalText,
+      after: varint(),
+      limit: varint(),
+      withinMs,
+    }),
     120,
     // `key` needs version 8 of the rules, and `order` needs version 4 of the protocol.
     { key: optional(1, hash), order: optional(2, varint<OrderNumber>()) },
@@ -165,7 +171,7 @@ const storeQueries = [
 
 export type Query = ItemQuery | OrdersQuery | OneOf<typeof storeQueries> | FeatureQuery;
 
-function nameOf(query: Query): string {
+function encodingNameOf(query: Query): string {
   if (query.kind !== "orders") return query.kind;
   if (query.uses !== undefined) return "251";
   if (query.search !== undefined) return "240";
@@ -175,9 +181,9 @@ function nameOf(query: Query): string {
 const readRequest = record("a read request", {
   correlationId: varint(),
   freshness: union("a freshness", kindOf, freshnessKinds),
-  query: union("a query", nameOf, [
+  query: union("a query", encodingNameOf, [
     ...itemQueries,
-    ...orderLists,
+    ...orderListEncodings,
     ...storeQueries,
     ...schema.queries,
   ] as Member<Query>[]),
@@ -187,15 +193,15 @@ export type ReadRequest = Described<typeof readRequest>;
 
 export const readRequests = frame(17, listUntilEnd(readRequest));
 
-/** Whether a replica with this version of the protocol can decode the request, if need be after `inFirstProtocol`. */
-export function isUnderstood({ query }: ReadRequest, protocol: number): boolean {
+/** Whether a replica with this version of the protocol can decode the request, if need be after `downgradeToVersion1`. */
+export function isSupportedByProtocol({ query }: ReadRequest, protocol: number): boolean {
   if (query.kind === "stock-work" || query.kind === "answered-at") return protocol >= protocolSince.parts;
   const isReport = query.kind === "sales-report" || (query.kind === "changes" && query.order !== undefined);
   return !isReport || protocol >= protocolSince.reports;
 }
 
 /** Converts a request for a replica that understands only version 1 of the protocol. */
-export function inFirstProtocol(request: ReadRequest): ReadRequest {
+export function downgradeToVersion1(request: ReadRequest): ReadRequest {
   if (request.query.kind !== "orders") return request;
   const { withinMs: _, ...query } = request.query;
   return { ...request, query };

@@ -16,7 +16,7 @@ import { present } from "../../lib/assert.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { itemId, logIndex, term } from "../../lib/units.ts";
 import { StoredRowCache } from "../../market/state/stored-rows.ts";
-import { type ArchiveStatus, combinedStatus, lagMaxMs } from "../../protocol/archive.ts";
+import { type ArchiveStatus, archiveLagMaxMs, mergeArchiveStatuses } from "../../protocol/archive.ts";
 import type { LogEntry } from "../../replication/log/port.ts";
 import { backUp, origin } from "../backup/backup.test-support.ts";
 import type { BackupOutput } from "../backup/backup-writer.ts";
@@ -35,7 +35,7 @@ const stepMs = 200;
 
 /** Whether the status says that the archive has everything but the last five seconds. */
 export const isHealthy = ({ isRestorable, problem, lagMs }: ArchiveStatus): boolean =>
-  isRestorable === true && problem === undefined && lagMs <= lagMaxMs;
+  isRestorable === true && problem === undefined && lagMs <= archiveLagMaxMs;
 
 export class SimulatedMarket {
   readonly notes = new MemoryObjects();
@@ -70,7 +70,7 @@ export class SimulatedMarket {
   /** The archive's status, as `status` and `doctor` would see it. */
   get status(): ArchiveStatus {
     return present(
-      combinedStatus(
+      mergeArchiveStatuses(
         this.archivers.map(({ status }) => status),
         this.leader.status,
       ),
@@ -80,7 +80,7 @@ export class SimulatedMarket {
 
   /** The number of orders that are older than five seconds. */
   get promisedOrders(): number {
-    return this.#orderTimes.findLastIndex((atMs) => atMs < Date.now() - lagMaxMs) + 1;
+    return this.#orderTimes.findLastIndex((atMs) => atMs < Date.now() - archiveLagMaxMs) + 1;
   }
 
   /** Drops the entries that every replica has seen in the archive. */

@@ -92,7 +92,7 @@ export function lossAdvice(losses: readonly DatabaseLoss[], market: Deployment):
   return [
     "The market has no usable database, and its log does not reach back far enough to rebuild one.",
     causesOf(losses),
-    ...rebuildSteps({ ...market, readable: damaged && basename(damaged) }),
+    ...rebuildSteps({ ...market, readableReplica: damaged && basename(damaged) }),
     ...(market.archive === undefined ? [] : ["With --auto-restore, the next start does this by itself."]),
     ...marks.map((mark) => `If you have repaired or replaced the file yourself, delete ${mark}.`),
   ].join("\n");

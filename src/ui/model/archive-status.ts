@@ -3,7 +3,7 @@
  * archive.
  */
 import { isoTime } from "../../lib/iso-time.ts";
-import { type ArchiveStatus, combinedStatus, lagMaxMs } from "../../protocol/archive.ts";
+import { type ArchiveStatus, archiveLagMaxMs, mergeArchiveStatuses } from "../../protocol/archive.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { isSourceFailure } from "../../protocol/recovery-advice.ts";
 
@@ -86,7 +86,7 @@ function notesOf(name: string, status: ArchiveStatus): ArchiveNote[] {
   } else if (problem !== undefined) {
     const meaning = `${problem.replace(/\.$/, "")}. ${lack}`;
     notes.push({ title: `${name} is not written`, meaning, advice: "Fix the cause." });
-  } else if (lagMs > lagMaxMs)
+  } else if (lagMs > archiveLagMaxMs)
     notes.push({ title: `${name} is behind`, meaning: lack, advice: "Check the speed of its storage." });
   else if (isRestorable === undefined) {
     const meaning = "After a start, it takes a moment to see whether it can be restored.";
@@ -111,7 +111,7 @@ export function archiveStatus({ processes, leader }: ClusterStatus): {
   );
   const hosts = Map.groupBy(working, ({ host }) => host);
   const archives = [...hosts].flatMap(([host, rows]) => {
-    const status = combinedStatus(
+    const status = mergeArchiveStatuses(
       rows.flatMap(({ archive }) => archive ?? []),
       rows.find(({ name }) => name === leader)?.archive,
     );

@@ -1,4 +1,7 @@
-/** Bugs in locations, and in items that use others. The first six are known from other shop systems. */
+/**
+ * Deliberate bugs in locations and bundles, which the simulator must detect. The first six have occurred in other shop
+ * systems.
+ */
 import { assertions, type MutantTable } from "../../../sim/mutant.ts";
 
 export const mutants: MutantTable = {
@@ -70,13 +73,13 @@ export const mutants: MutantTable = {
   "waiter-older-than-a-used-item": {
     rule: "a reader of an item that uses others gets every change of them before the read",
     file: "processes/frontend/cache/leased-reads.ts",
-    from: "content.rows.some(usesOthers)",
+    from: "content.rows.some(usesOtherItems)",
     to: "false",
   },
   "pushed-row-ignores-used-items": {
     rule: "a pushed row of an item that uses others is not shown",
     file: "processes/frontend/cache/leased-reads.ts",
-    from: "pushed.filter((row) => !usesOthers(row))",
+    from: "pushed.filter((row) => !usesOtherItems(row))",
     to: "pushed",
   },
   "order-announces-no-used-items": {

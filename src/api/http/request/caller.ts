@@ -69,10 +69,10 @@ export interface RequestHead {
 export interface Peer {
   readonly remoteAddress?: string | undefined;
   /** Marks this connection as one of the last to close when connections run short. */
-  spare?(): void;
+  protectFromEviction?(): void;
   /**
    * Marks the client as about to be idle for long. If connections run short, this one is closed after the next reply,
-   * unless `spare` was called.
+   * unless `protectFromEviction` was called.
    */
   release?(): void;
 }

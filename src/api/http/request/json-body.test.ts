@@ -6,7 +6,11 @@ import { connect, type Socket } from "node:net";
 import { test } from "node:test";
 import fc from "fast-check";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { fateOf, until, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import {
+  statusAndReason,
+  until,
+  worldFor,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { listenerFor } from "../../../processes/frontend/testing/listener.test-support.ts";
 import { NodeHttpContext } from "./http-context.ts";
 import { readJson } from "./json-body.ts";
@@ -88,7 +92,7 @@ test("once partly received bodies reach their memory limit, large bodies are ref
     world.frontend.metrics?.().find(({ name }) => name === "bazaar_partial_body_bytes")?.value;
   const placeLarge = async () => {
     const body = JSON.stringify({ orders: [{ name: "Nothing", quantity: 1 }] }) + " ".repeat(500_000);
-    return fateOf(await world.post("/orders/batch", body));
+    return statusAndReason(await world.post("/orders/batch", body));
   };
 
   const { bodyBytes } = requestLimits;

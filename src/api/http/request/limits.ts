@@ -187,7 +187,7 @@ export const httpLimits = {
   crowdedShare: 1 / 2,
   /** At the limit, a connection that has been idle for this long can be closed for a new one. */
   evictableAfterMs: 1_000,
-  /** If idle connections without `spare` priority exceed this share of `connections`, the oldest can be closed sooner. */
+  /** If idle connections that are not protected from eviction exceed this share of `connections`, the oldest can be closed sooner. */
   newcomersShare: 1 / 8,
   /**
    * With more than this share of `connections` busy, the number of waiting polls and handshakes stops growing. It

@@ -4,7 +4,7 @@ import { UnsecuredJWT } from "jose";
 import { present } from "../../../lib/assert.ts";
 import {
   type Answer,
-  fateOf,
+  statusAndReason,
   under,
   until,
   type WorldOptions,
@@ -15,7 +15,7 @@ import { addKey, bearer, buyerOf, jsonRequest, localTokenHeaders, setAccess } fr
 const fish = { name: "FishCo", quantity: 1 };
 const ok = [200, undefined];
 
-/** A market that `up --access shop` has started. */
+/** Starts a market as `bazaar up --access shop` would, and adds an API key with the scope `checkout`. */
 async function shopFor(t: TestContext, { config, ...options }: WorldOptions = {}) {
   const world = await worldFor(t, { ...options, config: { access: "shop", run: 1, ...config } });
   const key = await addKey(world, "web", "checkout");
@@ -24,8 +24,8 @@ async function shopFor(t: TestContext, { config, ...options }: WorldOptions = {}
 
 const statuses = (answers: readonly Answer[]): number[] => answers.map(({ status }) => status).sort();
 
-describe("the gate", { concurrency: true }, () => {
-  test("refuses a token that is expired, unsigned, foreign or malformed, and says why", async (t) => {
+describe("authentication and authorization of requests", { concurrency: true }, () => {
+  test("a buyer's token that is expired, unsigned, wrongly signed or malformed gets 401 with a message that says why", async (t) => {
     const { world, key } = await shopFor(t);
     const reader = await addKey(world, "read");
     const nowS = Math.floor(Date.now() / 1_000);
@@ -46,23 +46,23 @@ describe("the gate", { concurrency: true }, () => {
     await Promise.all(
       cases.map(async ([headers, message]) => {
         const answer = await world.post("/holds", fish, headers);
-        assert.deepEqual(fateOf(answer), [401, "invalid-token"], String(message));
+        assert.deepEqual(statusAndReason(answer), [401, "invalid-token"], String(message));
         assert.match(answer.body.error?.message ?? "", message);
       }),
     );
     await until("the log's line", () => world.events.some(({ kind }) => kind === "wrong-credentials"));
   });
 
-  test("refuses a cached token once it has expired", async (t) => {
+  test("a buyer's token that was accepted and cached is refused once it has expired", async (t) => {
     const { world, key } = await shopFor(t);
     const exp = Math.floor(Date.now() / 1_000) + 3;
     const headers = await buyerOf(key, "ann", { exp });
-    assert.deepEqual(fateOf(await world.get("/stocks/1", { headers })), ok);
+    assert.deepEqual(statusAndReason(await world.get("/stocks/1", { headers })), ok);
     await new Promise((resolve) => setTimeout(resolve, exp * 1_000 - Date.now() + 5));
-    assert.deepEqual(fateOf(await world.get("/stocks/1", { headers })), [401, "invalid-token"]);
+    assert.deepEqual(statusAndReason(await world.get("/stocks/1", { headers })), [401, "invalid-token"]);
   });
 
-  test("shows a buyer only their own holds and orders, and gives each their own idempotency keys", async (t) => {
+  test("a buyer sees only their own holds and orders, and does not share idempotency keys with other buyers", async (t) => {
     const { world, key, web } = await shopFor(t);
     await setAccess(world, { requestsPerBuyer: 0 });
     const [ann, similar] = [await buyerOf(key, "ann@example.org"), await buyerOf(key, "Ann@example.org")];
@@ -72,16 +72,22 @@ describe("the gate", { concurrency: true }, () => {
       [held.body.data.customer, second.body.data.customer],
       ["ann@example.org", "Ann@example.org"],
     );
-    assert.deepEqual(fateOf(await world.post("/holds", { ...fish, customer: "ben" }, ann)), [
+    assert.deepEqual(statusAndReason(await world.post("/holds", { ...fish, customer: "ben" }, ann)), [
       403,
       "forbidden",
     ]);
-    assert.deepEqual(fateOf(await world.post("/holds", { ...fish, customer: "ann@example.org" }, ann)), ok);
-    assert.deepEqual(fateOf(await world.post("/holds", { ...fish, expiresIn: 901 }, ann)), [
+    assert.deepEqual(
+      statusAndReason(await world.post("/holds", { ...fish, customer: "ann@example.org" }, ann)),
+      ok,
+    );
+    assert.deepEqual(statusAndReason(await world.post("/holds", { ...fish, expiresIn: 901 }, ann)), [
       409,
       "hold-too-long",
     ]);
-    assert.deepEqual(fateOf(await world.post("/holds", `"${"x".repeat(70_000)}"`, ann)), [413, "too-large"]);
+    assert.deepEqual(statusAndReason(await world.post("/holds", `"${"x".repeat(70_000)}"`, ann)), [
+      413,
+      "too-large",
+    ]);
     const hold = `/holds/${held.body.data.id}`;
     const { number } = (await world.post(`${hold}/confirm`, {}, web)).body.data;
     for (const path of [hold, `/orders/${number}`]) {
@@ -93,21 +99,21 @@ describe("the gate", { concurrency: true }, () => {
     assert.equal((await world.get("/orders?customer=ann@example.org", { headers: similar })).status, 403);
   });
 
-  test("replays an answer to a replacement key, but not to the revoked key or its buyers", async (t) => {
+  test("after an API key is revoked, repeating its request gets 401, but a replacement key gets the stored reply", async (t) => {
     const { world, key, web } = await shopFor(t);
     const ann = await buyerOf(key, "ann");
-    assert.deepEqual(fateOf(await world.get("/stocks", { headers: ann })), ok);
+    assert.deepEqual(statusAndReason(await world.get("/stocks", { headers: ann })), ok);
     const first = await world.post("/orders", fish, { ...web, ...under("basket") });
     const next = await addKey(world, "web", "checkout");
     assert.equal(
       (await world.get(`/keys/${key.id}`, jsonRequest("DELETE", localTokenHeaders))).body.data.status,
       "revoked",
     );
-    assert.deepEqual(fateOf(await world.post("/orders", fish, { ...web, ...under("basket") })), [
+    assert.deepEqual(statusAndReason(await world.post("/orders", fish, { ...web, ...under("basket") })), [
       401,
       "invalid-token",
     ]);
-    assert.deepEqual(fateOf(await world.get("/stocks", { headers: ann })), [401, "invalid-token"]);
+    assert.deepEqual(statusAndReason(await world.get("/stocks", { headers: ann })), [401, "invalid-token"]);
     assert.deepEqual(
       (await world.post("/orders", fish, { ...bearer(next.secret), ...under("basket") })).body,
       first.body,
@@ -118,20 +124,20 @@ describe("the gate", { concurrency: true }, () => {
     );
   });
 
-  test("answers 503 to keys while no leader can confirm them, but still serves the operator's token and anonymous callers", async (t) => {
+  test("while there is no leader, requests with an API key get 503, but stale reads by the operator and by strangers succeed", async (t) => {
     const { world, web } = await shopFor(t, { token: "sesame" });
     const stale = (headers: Record<string, string>) => world.get("/stocks/1?consistency=stale", { headers });
-    assert.deepEqual(fateOf(await stale(web)), ok);
+    assert.deepEqual(statusAndReason(await stale(web)), ok);
     present(world.replicas[0], "the leader").lead(2, undefined, false);
     let answer = await stale(web);
     while (answer.status === 200) answer = await stale(web);
-    assert.deepEqual(fateOf(answer), [503, "unavailable"]);
+    assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);
     assert.deepEqual(statuses([await stale(bearer("sesame")), await stale({})]), [200, 200]);
     present(world.replicas[0], "the leader").lead(3, 1, true);
-    assert.deepEqual(fateOf(await stale(web)), ok);
+    assert.deepEqual(statusAndReason(await stale(web)), ok);
   });
 
-  test("gives a long poll no changes after its key was revoked", async (t) => {
+  test("a pending long poll of the change feed gets 401 instead of changes after its API key is revoked", async (t) => {
     const { world, web } = await shopFor(t);
     const reader = await addKey(world, "read");
     const headers = bearer(reader.secret);
@@ -142,10 +148,10 @@ describe("the gate", { concurrency: true }, () => {
     await until("the poll", () => leader.questions >= asked + 2);
     await world.get(`/keys/${reader.id}`, jsonRequest("DELETE", localTokenHeaders));
     await world.post("/orders", fish, web);
-    assert.deepEqual(fateOf(await poll), [401, "invalid-token"]);
+    assert.deepEqual(statusAndReason(await poll), [401, "invalid-token"]);
   });
 
-  test("still enforces `--guard-sells` after a market without a token changes to open access", async (t) => {
+  test("with `--guard-sells`, sell orders still need an API key with the stock scope after the market is switched to open access", async (t) => {
     const { world, web } = await shopFor(t, { guardsSells: true });
     const both = bearer((await addKey(world, "depot", "checkout", "stock")).secret);
     await setAccess(world, { kind: "open" });
@@ -154,7 +160,7 @@ describe("the gate", { concurrency: true }, () => {
     assert.deepEqual([await sell(), await sell(web), await sell(both)], [401, 403, 200]);
   });
 
-  test("rate-limits each buyer and each address, without letting wrong credentials lock others out", async (t) => {
+  test("rate limits apply separately to each buyer, each address and wrong credentials, so that other callers are still served", async (t) => {
     const { world, key, web } = await shopFor(t, { config: { trustedProxies: ["127.0.0.0/8"] } });
     await setAccess(world, { requestsPerBuyer: 1, requestsPerAddress: 1 });
     const read = (headers: Record<string, string>) => world.get("/stocks/1", { headers });
@@ -176,37 +182,37 @@ describe("the gate", { concurrency: true }, () => {
     await limited((i) => bearer(`wrong-${i}`));
     const others = [await buyerOf(key, "ben"), { "x-forwarded-for": "192.0.2.2" }, {}, web, web, web];
     assert.deepEqual(statuses(await Promise.all(others.map(read))), Array(6).fill(200));
-    assert.deepEqual(fateOf(await world.get("/livez", { headers: bearer("wrong") })), ok);
+    assert.deepEqual(statusAndReason(await world.get("/livez", { headers: bearer("wrong") })), ok);
   });
 
-  test("tells a buyer who exceeds the limits on holds when to try again", async (t) => {
+  test("a buyer who asks to hold more units than allowed gets 429 with a RateLimit header", async (t) => {
     const { world, key } = await shopFor(t);
     const answer = await world.post("/holds", { ...fish, quantity: 11 }, await buyerOf(key, "ann"));
-    assert.deepEqual(fateOf(answer), [429, "buyer-limit"]);
+    assert.deepEqual(statusAndReason(answer), [429, "buyer-limit"]);
     assert.equal(answer.headers.get("ratelimit"), '"held-units";r=10;t=1');
   });
 
-  test("ignores a gateway's own credentials in an open market, and warns of the proxy", async (t) => {
+  test("an open market ignores Authorization headers that belong to another system, such as a gateway", async (t) => {
     const world = await worldFor(t);
     const foreign = await buyerOf({ id: 3, secret: "another system's" }, "ann");
     for (const headers of [foreign, bearer("opaque"), { authorization: "Basic YTpi" }])
-      assert.deepEqual(fateOf(await world.post("/orders", fish, headers)), ok);
+      assert.deepEqual(statusAndReason(await world.post("/orders", fish, headers)), ok);
     while (!world.events.some((event) => event.kind === "warning" && /open.*proxy/.test(event.message)))
       await world.get("/stocks/1", { headers: { "x-forwarded-for": "192.0.2.1" } });
   });
 
-  test("enforces `--access` while the market's rules are too old to store it, and says so", async (t) => {
+  test("if the rules version is too old to store `--access`, the front-end enforces the setting itself and warns", async (t) => {
     const world = await worldFor(t, { rules: 5, token: "sesame", config: { access: "shop", run: 1 } });
-    assert.deepEqual(fateOf(await world.post("/orders", fish)), [401, "unauthorized"]);
-    assert.deepEqual(fateOf(await world.post("/orders", fish, bearer("sesame"))), ok);
+    assert.deepEqual(statusAndReason(await world.post("/orders", fish)), [401, "unauthorized"]);
+    assert.deepEqual(statusAndReason(await world.post("/orders", fish, bearer("sesame"))), ok);
     assert.deepEqual(
-      fateOf(await world.post("/keys", { name: "web", scopes: ["read"] }, localTokenHeaders)),
+      statusAndReason(await world.post("/keys", { name: "web", scopes: ["read"] }, localTokenHeaders)),
       [503, "unavailable"],
     );
     assert.match(world.frontend.status().warnings?.join() ?? "", /holds only on this host/);
   });
 
-  test("records each change's actor in the feed and the export, until an erasure removes the buyer and notes", async (t) => {
+  test("the change feed and its CSV export show who made each change, and erasing a customer removes the buyer's name and notes", async (t) => {
     const { world, key, web } = await shopFor(t, { catalogs: 1 });
     const { id } = (await world.post("/holds", { ...fish, quantity: 2 }, await buyerOf(key, "ann"))).body
       .data;
@@ -226,7 +232,7 @@ describe("the gate", { concurrency: true }, () => {
       headers: { ...localTokenHeaders, "content-type": "text/csv" },
       body: "name,price,quantity\nTea,2,9\n",
     };
-    assert.deepEqual(fateOf(await world.get("/stocks/import?note=spring", file)), ok);
+    assert.deepEqual(statusAndReason(await world.get("/stocks/import?note=spring", file)), ok);
     const feed = async (query = "") => {
       const changes = (await world.get(`/changes?${query}`, { headers: localTokenHeaders })).body
         .list as unknown as Record<string, unknown>[];

@@ -26,7 +26,7 @@ type Verdict = Caller | Problem;
 
 export class AccessGate implements Gate {
   readonly counts = { "wrong-credentials": 0, "too-many-requests": 0, unknown: 0 };
-  /** Whether a request has come through a proxy, and through one that is not trusted. */
+  /** Whether any request has come through a proxy so far, and whether any came through a proxy that is not trusted. */
   readonly seen = { proxy: false, untrustedProxy: false };
   readonly #context: RouteContext;
   readonly #copy: AccessCopy;
@@ -34,15 +34,18 @@ export class AccessGate implements Gate {
   readonly #addresses: ClientAddresses;
   readonly #rates = { buyers: new RateLimit(), strangers: new RateLimit(), wrong: new RateLimit() };
   readonly #stranger: Caller;
-  /** The caller for a token that does not belong to this market. An open market refuses it only on routes that need a token. */
+  /**
+   * Represents a request whose bearer token does not belong to this market. An open market refuses it only on routes
+   * that need a token.
+   */
   readonly #pretender: Caller;
   /**
-   * The caller for a JWT that was assumed to be a gateway's, without checking the keys. It may turn out to be a buyer
-   * if the market begins to require keys.
+   * Represents a request whose JWT was assumed to belong to a gateway, without checking the API keys. The JWT may turn
+   * out to be a buyer's token if the market begins to require API keys.
    */
   readonly #presumed: Caller;
   readonly #callers = new WeakMap<Identity, Caller>();
-  /** One request in each tick is examined for a proxy's headers. */
+  /** Whether to check the next request for proxy headers. Only one request per tick is checked. */
   #looksForProxy = true;
   #unreported = { count: 0, address: "" };
   #reportAtMs = 0;
@@ -65,7 +68,7 @@ export class AccessGate implements Gate {
 
   pass(request: RequestHead, peer: Peer, allow: AccessRule): Caller | undefined {
     if (allow.strangers === "private") {
-      peer.spare?.();
+      peer.protectFromEviction?.();
       return this.#stranger;
     }
     if (this.#looksForProxy) this.#lookForProxy(request);
@@ -125,14 +128,16 @@ export class AccessGate implements Gate {
   }
 
   /**
-   * Whether to treat the token as a gateway's own JWT, in an open market that has no keys. A front-end may not have
-   * heard of the keys yet, so it assumes this only for reads that are the same for buyers and strangers.
+   * Whether to treat a JWT as a gateway's own, which happens in an open market that has no API keys. A front-end may
+   * not know of new API keys yet, so it assumes this only for reads whose reply is the same for buyers and strangers.
    */
   #isForeign({ isBuyer }: UnverifiedCredential, { strangers }: AccessRule): boolean {
     return isBuyer && strangers === "shop" && this.isOpen && !this.#copy.mayHaveKeys;
   }
 
-  /** Identifies the caller. Returns undefined if that is not possible without waiting. */
+  /**
+   * Identifies the caller synchronously. Returns undefined if that needs a read from the leader or a slow verification.
+   */
   #identify(request: RequestHead, allow: AccessRule): Caller | undefined {
     const authorization = header(request, "authorization");
     const read = authorization === undefined ? "none" : this.#credentials.read(authorization);
@@ -165,17 +170,25 @@ export class AccessGate implements Gate {
       return isCurrent ? lacks(allow) : accessUnknown;
     };
     const caller: Caller = { actor, market: copy, expiresMs: identity.expiresMs, lacks, stillLacks };
-    // Buyers' callers are not cached: with many buyers, the weak map would cost more in garbage collection than it saves.
+    // `Caller` objects are not cached for buyers: with many buyers, the weak map costs more in garbage collection than
+    // it saves.
     if (actor.buyer === undefined) this.#callers.set(identity, caller);
     return caller;
   }
 
-  /** Protects the connections of key holders and trusted proxies from eviction, because each carries many buyers' requests. */
+  /**
+   * Protects the connections of the shop's servers (which send API keys) and of trusted proxies from eviction, because
+   * each carries many buyers' requests.
+   */
   #spareServers({ actor }: Caller, peer: Peer): void {
-    if ((actor !== undefined && actor.buyer === undefined) || this.#addresses.isProxy(peer)) peer.spare?.();
+    if ((actor !== undefined && actor.buyer === undefined) || this.#addresses.isProxy(peer))
+      peer.protectFromEviction?.();
   }
 
-  /** Counts the request against its rate limit, or returns the error if it exceeds the limit. Keys are not rate-limited. */
+  /**
+   * Counts the request against the rate limit of its buyer or address, and returns the 429 error if it exceeds that
+   * limit. Requests with an API key are not rate-limited.
+   */
   #exceeds({ actor }: Caller, request: RequestHead, peer: Peer): Problem | undefined {
     const { kind, access } = this.#copy;
     if (kind === "open" || (actor !== undefined && actor.buyer === undefined)) return undefined;

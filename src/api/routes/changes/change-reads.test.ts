@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fateOf, shareWorld, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import {
+  shareWorld,
+  statusAndReason,
+  worldFor,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
 interface Change {
   readonly id: string;
@@ -29,7 +33,7 @@ async function all(query: string, after = "0"): Promise<readonly Change[]> {
   }
 }
 
-test("every change is listed once and in order, and an item's movements add up to its stock", async () => {
+test("the change feed lists every change once and in order, and can be filtered by item", async () => {
   await world.post("/orders", fish);
   await world.post("/orders", { ...fish, type: "sell", quantity: 7 });
   await world.post("/orders/0/cancel", {});
@@ -53,9 +57,9 @@ test("every change is listed once and in order, and an item's movements add up t
   world.market.looksAt = Number.POSITIVE_INFINITY;
 });
 
-test("filtering by an unknown item name is an error, because the item may have been renamed", async () => {
-  assert.deepEqual(fateOf(await world.get("/changes?name=Nothing")), [404, "item-not-found"]);
-  assert.deepEqual(fateOf(await world.get(`/changes?after=${Number.MAX_SAFE_INTEGER}&wait=1`)), [
+test("filtering the change feed by an unknown item name gets 404 rather than an empty page", async () => {
+  assert.deepEqual(statusAndReason(await world.get("/changes?name=Nothing")), [404, "item-not-found"]);
+  assert.deepEqual(statusAndReason(await world.get(`/changes?after=${Number.MAX_SAFE_INTEGER}&wait=1`)), [
     400,
     "malformed",
   ]);
@@ -78,16 +82,19 @@ test("a long poll returns the next change, or an empty page when it times out", 
   assert.deepEqual(end.found, []);
 });
 
-test("malformed queries are refused, and a position from after the backup is reported as lost", async (t) => {
+test("GET /changes answers 400 to malformed parameters, and 410 to a position that a restore has lost", async (t) => {
   for (const query of ["after=-1", "wait=31", "limit=0", "since=1", "name="]) {
     const answer = await world.get(`/changes?${query}`);
-    assert.deepEqual(fateOf(answer), [400, "malformed"], query);
+    assert.deepEqual(statusAndReason(answer), [400, "malformed"], query);
   }
   const restoration = { backupPosition: 20, backupOrders: 2, resumedAfter: 1_000_000 };
   const restored = await worldFor(t, { restorations: [restoration], token: "secret" });
-  assert.deepEqual(fateOf(await restored.get("/changes")), [401, "unauthorized"]);
+  assert.deepEqual(statusAndReason(await restored.get("/changes")), [401, "unauthorized"]);
   const authorized = { headers: { Authorization: "Bearer secret" } };
-  assert.deepEqual(fateOf(await restored.get("/changes?after=21", authorized)), [410, "position-lost"]);
+  assert.deepEqual(statusAndReason(await restored.get("/changes?after=21", authorized)), [
+    410,
+    "position-lost",
+  ]);
 });
 
 test("the error for a position lost in a restore names the position to continue from", async (t) => {
@@ -112,7 +119,7 @@ test("the error for a position lost in a restore names the position to continue 
   }
 });
 
-test("a market with older rules says that it does not record its changes yet", async (t) => {
+test("GET /changes answers 503 if the market's rules version is too old to record changes", async (t) => {
   const older = await worldFor(t, { rules: 3 });
-  assert.deepEqual(fateOf(await older.get("/changes")), [503, "unavailable"]);
+  assert.deepEqual(statusAndReason(await older.get("/changes")), [503, "unavailable"]);
 });

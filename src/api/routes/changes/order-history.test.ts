@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fateOf, shareWorld } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { shareWorld, statusAndReason } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
 const world = shareWorld();
 
@@ -13,7 +13,7 @@ interface Change {
 
 const read = async (path: string) => (await world.get(path)).body.data as unknown as readonly Change[];
 
-test("an order's history has its changes as the feed shows them, however many pages they take", async () => {
+test("GET /orders/:number/history returns exactly that order's changes from the feed, even if they span several pages", async () => {
   const fish = { name: "FishCo", quantity: 5 };
   const one = { lines: [{ line: 0, quantity: 1 }] };
   await world.post("/orders", fish);
@@ -33,5 +33,5 @@ test("an order's history has its changes as the feed shows them, however many pa
   assert.deepEqual(await read("/orders/1/history"), expected);
   world.market.looksAt = 1;
   assert.deepEqual(await read("/orders/1/history"), expected);
-  assert.deepEqual(fateOf(await world.get("/orders/2/history")), [404, "order-not-found"]);
+  assert.deepEqual(statusAndReason(await world.get("/orders/2/history")), [404, "order-not-found"]);
 });

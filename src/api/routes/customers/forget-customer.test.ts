@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fateOf, shareWorld } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { shareWorld, statusAndReason } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
 const world = shareWorld();
@@ -40,7 +40,7 @@ test("a customer is erased over several requests, until no record names them", a
   assert.deepEqual(await forget("Ann"), [{ orders: 0 }]);
 });
 
-test("an erasure points out the customer's orders that are still to ship", async (t) => {
+test("the reply to erasing a customer lists that customer's orders that still have units to ship", async (t) => {
   const { add, ok } = await shopFor(t);
   await add("Lamp", { quantity: 20, requiresShipping: true });
   for (const customer of ["ann@x.org", "bob", "ann@x.org", "ann@x.org", "ANN@x.org"])
@@ -52,13 +52,13 @@ test("an erasure points out the customer's orders that are still to ship", async
   assert.deepEqual([orders, unshipped], [4, [0, 4]]);
 });
 
-test("a malformed erasure request is refused with the reason", async () => {
+test("a malformed request to erase a customer gets 400 with a message that names the wrong field", async () => {
   for (const [body, message] of [
     [{}, /customer must be a text/],
     [{ customer: "Ann", after: 5 }, /after must be the value of the next field in an earlier reply; got 5/],
   ] as const) {
     const answer = await world.post("/customers/forget", body);
-    assert.deepEqual(fateOf(answer), [400, "malformed"]);
+    assert.deepEqual(statusAndReason(answer), [400, "malformed"]);
     assert.match(answer.body.error?.message ?? "", message);
   }
 });

@@ -5,8 +5,8 @@ import { encodeCommand } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import {
   type Answer,
-  fateOf,
   shareWorld,
+  statusAndReason,
   under,
   until,
   type World,
@@ -34,10 +34,10 @@ async function stockOf(world: World, name: string): Promise<readonly number[]> {
   return [quantity, held, volume];
 }
 
-describe("a hold", () => {
+describe("the life cycle of a hold", () => {
   const world = shareWorld();
 
-  test("takes its units out of the stock, and becomes an order at its price", async () => {
+  test("a hold takes its units out of stock, and confirming it creates an order at the held price", async () => {
     const [quantity = 0] = await stockOf(world, "BoarCo");
     const basket = { name: "boarco", quantity: 3, customer: "Ada", reference: "basket" };
     const held = await world.post("/holds", { ...basket, expiresIn: 60 });
@@ -56,11 +56,11 @@ describe("a hold", () => {
     const { status: ended, order } = (await world.get(`/holds/${id}`)).body.data;
     assert.deepEqual([ended, order], ["confirmed", order_number]);
     const again = await send(world, "POST", `/holds/${id}/confirm`);
-    assert.deepEqual(fateOf(again), [409, "hold-confirmed"]);
+    assert.deepEqual(statusAndReason(again), [409, "hold-confirmed"]);
     assert.equal((again.body.error as { order?: number }).order, order_number);
   });
 
-  test("is made, changed and confirmed once, however often the requests are repeated", async () => {
+  test("repeating a request to create, extend, confirm or release a hold with the same idempotency key has no further effect", async () => {
     const before = await stockOf(world, "FishCo");
     const twice = async (method: string, path: string, body?: unknown): Promise<Answer> => {
       const key = under(`${method} ${path}`.replaceAll(" ", "-"));
@@ -80,7 +80,7 @@ describe("a hold", () => {
     assert.deepEqual(await stockOf(world, "FishCo"), [quantity - 1, held, volume + 1]);
   });
 
-  test("cannot be confirmed after it has expired", async () => {
+  test("an expired hold returns its units to stock, and can no longer be confirmed, released or extended", async () => {
     const before = await stockOf(world, "GameStart");
     const { id, expiresAt } = (await world.post("/holds", { name: "GameStart", quantity: 2, expiresIn: 5 }))
       .body.data;
@@ -96,10 +96,13 @@ describe("a hold", () => {
       ["DELETE", ""],
       ["PATCH", "", { expiresIn: 9 }],
     ] as const)
-      assert.deepEqual(fateOf(await send(world, method, `/holds/${id}${path}`, body)), [409, "hold-expired"]);
+      assert.deepEqual(statusAndReason(await send(world, method, `/holds/${id}${path}`, body)), [
+        409,
+        "hold-expired",
+      ]);
   });
 
-  test("is refused for the same reasons as an order, and for a sell order or a zero duration", async () => {
+  test("a hold is refused for lack of stock, an unknown item, too high a price, the type `sell` or a zero duration", async () => {
     const { length } = world.market.orders;
     const refused = [
       [{ ...fish, type: "sell" }, 400, /reserves units for a buyer/],
@@ -117,14 +120,17 @@ describe("a hold", () => {
     assert.equal(world.market.orders.length, length);
   });
 
-  test("is found only by its complete id, and refuses malformed changes", async () => {
+  test("requests on a hold get 404 for an unknown id, and 400 for a malformed id or body", async () => {
     const missing = "0".repeat(32);
-    assert.deepEqual(fateOf(await world.get(`/holds/${missing}`)), [404, "hold-not-found"]);
-    assert.deepEqual(fateOf(await send(world, "DELETE", `/holds/${missing}`)), [404, "hold-not-found"]);
+    assert.deepEqual(statusAndReason(await world.get(`/holds/${missing}`)), [404, "hold-not-found"]);
+    assert.deepEqual(statusAndReason(await send(world, "DELETE", `/holds/${missing}`)), [
+      404,
+      "hold-not-found",
+    ]);
     const { id } = (await world.post("/holds", fish)).body.data;
     for (const path of [id.slice(1), id.toUpperCase(), "7"].map((wrong) => `/holds/${wrong}`)) {
-      assert.deepEqual(fateOf(await world.get(path)), [400, "malformed"]);
-      assert.deepEqual(fateOf(await send(world, "DELETE", path)), [400, "malformed"]);
+      assert.deepEqual(statusAndReason(await world.get(path)), [400, "malformed"]);
+      assert.deepEqual(statusAndReason(await send(world, "DELETE", path)), [400, "malformed"]);
     }
     for (const body of [undefined, {}, { expiresIn: "9" }, { expiresIn: 9, more: 1 }])
       assert.ok([400, 415].includes((await send(world, "PATCH", `/holds/${id}`, body)).status));
@@ -136,34 +142,34 @@ describe("a hold", () => {
   });
 });
 
-describe("in a market with a token and limits, a hold", () => {
+describe("holds in a market that has an operator token and limits on holds", () => {
   const world = shareWorld({ token: "sesame", longestHold: 1_800, unitsPerHold: 5 });
   const bearer = { authorization: "Bearer sesame" };
   const secondsLeft = ({ body }: Answer): unknown => (body.error as { secondsLeft?: number }).secondsLeft;
 
-  test("lasts at most 15 minutes without the token, including extensions, and up to the market's limit with it", async () => {
+  test("a hold lasts at most 15 minutes for anonymous callers, and up to the configured maximum with the operator's token", async () => {
     const long = { ...fish, expiresIn: 901 };
     const refused = await world.post("/holds", long);
-    assert.deepEqual([...fateOf(refused), secondsLeft(refused)], [409, "hold-too-long", 900]);
+    assert.deepEqual([...statusAndReason(refused), secondsLeft(refused)], [409, "hold-too-long", 900]);
     assert.match(refused.body.error?.message ?? "", /Without the market's token, holds last 900 seconds/);
     assert.equal((await world.post("/holds", long, bearer)).status, 200);
     const { id } = (await world.post("/holds", fish)).body.data;
     pass(world, 100);
     const tooLong = await send(world, "PATCH", `/holds/${id}`, { expiresIn: 801 });
-    assert.deepEqual([...fateOf(tooLong), secondsLeft(tooLong)], [409, "hold-too-long", 800]);
+    assert.deepEqual([...statusAndReason(tooLong), secondsLeft(tooLong)], [409, "hold-too-long", 800]);
     assert.equal((await send(world, "PATCH", `/holds/${id}`, { expiresIn: 1_700 }, bearer)).status, 200);
     const longest = await send(world, "PATCH", `/holds/${id}`, { expiresIn: 1_701 }, bearer);
-    assert.deepEqual([...fateOf(longest), secondsLeft(longest)], [409, "hold-too-long", 1_700]);
+    assert.deepEqual([...statusAndReason(longest), secondsLeft(longest)], [409, "hold-too-long", 1_700]);
   });
 
-  test("has at most the units that the market allows", async () => {
+  test("a hold with more units than the market allows is refused with hold-too-large", async () => {
     const lines = [fish, { name: "BoarCo", quantity: 5 }];
     const refused = await world.post("/holds", { lines }, bearer);
-    assert.deepEqual(fateOf(refused), [409, "hold-too-large"]);
+    assert.deepEqual(statusAndReason(refused), [409, "hold-too-large"]);
     assert.match(refused.body.error?.message ?? "", /5 units at most in this market, not 6/);
   });
 
-  test("returns its order and the order's secret to any caller who has the hold's id", async () => {
+  test("anybody who knows a hold's id can confirm it, and gets the secret needed to read the new order", async () => {
     const { id } = (await world.post("/holds", { ...fish, customer: "Ada" })).body.data;
     assert.equal((await world.get(`/holds/${id}`)).body.data.customer, "Ada");
     const { number, secret } = (await send(world, "POST", `/holds/${id}/confirm`)).body.data;
@@ -172,13 +178,13 @@ describe("in a market with a token and limits, a hold", () => {
   });
 });
 
-test("a hold's default duration is capped at the market's limit", async (t) => {
+test("a hold's default duration is shortened to the market's configured longest hold", async (t) => {
   const world = await worldFor(t, { longestHold: 60 });
   const { at, expiresAt } = (await world.post("/holds", fish)).body.data;
   assert.equal(Date.parse(expiresAt) - Date.parse(at), 60_000);
 });
 
-test("holds are refused without effect while the market's rules are too old for them", async (t) => {
+test("requests for holds get 503 until the market adopts a rules version that supports holds", async (t) => {
   const world = await worldFor(t, { rules: 3 });
   const path = `/holds/${"0".repeat(32)}`;
   const answers = [
@@ -188,7 +194,7 @@ test("holds are refused without effect while the market's rules are too old for 
     await send(world, "POST", `${path}/confirm`),
   ];
   for (const answer of answers) {
-    assert.deepEqual(fateOf(answer), [503, "unavailable"]);
+    assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);
     assert.match(answer.body.error?.message ?? "", /does not support this request yet/);
   }
   world.market.adopt();
@@ -200,7 +206,7 @@ test("holds are refused without effect while the market's rules are too old for 
   assert.equal((await world.post("/holds", fish)).status, 200);
 });
 
-test("without a majority, only ended holds can be read, unless the client asks for stale data", async (t) => {
+test("without a leader, a released hold can still be read, but an active hold only with consistency=stale", async (t) => {
   const world = await worldFor(t, { replicas: 3 });
   const leader = present(world.replicas[2], "the leader");
   const [first, second] = [await world.post("/holds", fish), await world.post("/holds", fish)];
@@ -222,11 +228,14 @@ test("without a majority, only ended holds can be read, unless the client asks f
   assert.equal(stale.body.data.status, "active");
   assert.match(stale.headers.get("age") ?? "", /^[0-9]+$/);
   const refused = await world.post("/holds", fish);
-  assert.deepEqual([...fateOf(refused), refused.headers.get("retry-after")], [503, "unavailable", "1"]);
+  assert.deepEqual(
+    [...statusAndReason(refused), refused.headers.get("retry-after")],
+    [503, "unavailable", "1"],
+  );
   leader.lead(2, 3, true);
 });
 
-test("a replayed hold includes its customer until the customer is erased, even after the market has forgotten the hold", async (t) => {
+test("the reply to a repeated hold request includes the hold's customer until that customer is erased", async (t) => {
   const world = await worldFor(t);
   const basket = { ...fish, customer: "Ada", reference: "basket" };
   const make = () => world.post("/holds", basket, under("make"));

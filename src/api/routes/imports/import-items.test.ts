@@ -4,8 +4,8 @@ import { decodeCommand } from "../../../app/schema.ts";
 import {
   type Answer,
   call,
-  fateOf,
   shareWorld,
+  statusAndReason,
   worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { ImportPlan } from "./import-plan.ts";
@@ -39,7 +39,7 @@ async function item(name: string): Promise<readonly unknown[]> {
   return [data.quantity, data.priceMinor, data.sku];
 }
 
-test("a file adds and updates items, and changes nothing when it is imported again", async () => {
+test("importing a file adds and updates items, and importing it again changes nothing", async () => {
   const file = "Artikel;EAN;Preis;Bestand\nKäse;4006381333931;3,50;12\nFishCo;;18,99;999\n";
   const trial = await send(file, "?dryRun=true");
   assert.deepEqual(counts(trial.reply), [1, 1, 0]);
@@ -49,7 +49,7 @@ test("a file adds and updates items, and changes nothing when it is imported aga
   const [stock, price] = await item("FishCo");
   assert.equal(price, 1_899);
   assert.notEqual(stock, 999, "the quantity may be old, so the stock is kept");
-  // The front-end submits commands of its own at any time, such as acknowledgements.
+  // Count only import commands, because the front-end may submit others at any time, such as acknowledgements.
   const importCommands = (): number =>
     [...world.market.seen.keys()].filter((hex) =>
       decodeCommand(Buffer.from(hex, "hex")).kind.endsWith("-import"),
@@ -64,7 +64,7 @@ test("a file adds and updates items, and changes nothing when it is imported aga
   assert.equal((await item("FishCo"))[0], 999);
 });
 
-test("codes that a spreadsheet has shortened are recognised by the item's name, and otherwise refused", async () => {
+test("a sku that a spreadsheet has mangled (423 for 00423, 4.00638E+12) is accepted for an item with the same name, but refused for a new one", async () => {
   await send("name,sku,price\nA,00423,1\nB,4006381333948,1\n");
   assert.deepEqual(counts((await send("name,sku,price\nA,423,1\nB,4.00638E+12,1\n")).reply), [0, 0, 2]);
   const { answer } = await send("name,sku,price\nNew,4.00638E+12,1\n");
@@ -74,10 +74,10 @@ test("codes that a spreadsheet has shortened are recognised by the item's name, 
   );
 });
 
-test("one wrong row refuses the file, and every problem is listed with its line", async () => {
+test("an import with invalid rows imports nothing, and a dry run lists every problem with its line number", async () => {
   const file = "name,sku,price\nGood,,1\n,S-1,1\nFree,,\nGood,,2\n1234,,1\nA,4006381333931,1\n";
   const { answer } = await send(file);
-  assert.deepEqual(fateOf(answer), [422, "file-refused"]);
+  assert.deepEqual(statusAndReason(answer), [422, "file-refused"]);
   const { reply } = await send(file, "?dryRun=true");
   assert.deepEqual(
     reply.problems.map(({ line }) => line),
@@ -94,7 +94,7 @@ const warningsOf = async (file: string, query = ""): Promise<string> =>
     .map(({ line, warning }) => `${line ?? "file"}: ${warning}`)
     .join("\n");
 
-test("a shop's file is imported with its regular prices and stock, unless the user names other columns", async () => {
+test("an import reads \"Regular price\" and \"Stock On Hand\" rather than similar headings, unless the `column` parameter names others", async () => {
   const file = "SKU,Name,Sale price,Regular price,In stock?,Stock On Hand\nC-1,Cap,16,18,1,40\n";
   const { reply } = await send(file);
   assert.deepEqual(reply.columns, {
@@ -106,18 +106,18 @@ test("a shop's file is imported with its regular prices and stock, unless the us
   assert.deepEqual([reply.warnings, await item("Cap")], [[], [40, 1_800, "C-1"]]);
   await send(file.replace("C-1", "other"), "?column=price=Sale+price&column=sku%3D");
   assert.deepEqual(await item("Cap"), [40, 1_600, "C-1"]);
-  assert.deepEqual(fateOf((await send(file, "?column=cost=SKU")).answer), [400, "malformed"]);
+  assert.deepEqual(statusAndReason((await send(file, "?column=cost=SKU")).answer), [400, "malformed"]);
   assert.match(await refusal("name,Cost\nHat,5\n"), /needs a price.* --column price=.* column=NAME=HEADING/);
 });
 
-test("a second heading for the quantity or the price is reported", async () => {
+test("an import warns if two headings could both be the quantity column", async () => {
   assert.match(
     await warningsOf("Name,Price,Units,Stock On Hand\nTea,3,12,40\n", "?dryRun=true"),
     /^file: "Units" was read\. Both "Units" .* "Stock On Hand" .* --column quantity="Stock On Hand"/,
   );
 });
 
-test("stocks are replaced only from a column that certainly counts units", async () => {
+test("with `setStock`, stock is replaced only from a column that clearly holds unit counts, not from a 0/1 \"In stock\" column", async () => {
   await send("name,sku,price,quantity\nMug,M-1,5,40\n");
   const setStock = "?setStock=true";
   for (const heading of ["In stock?", "Shelf"])
@@ -138,7 +138,7 @@ test("stocks are replaced only from a column that certainly counts units", async
   assert.equal((await item("Mug"))[0], 1);
 });
 
-test("the reply says how many new items start without stock", async () => {
+test("an import warns how many new items start with a stock of 0", async () => {
   const trial = "?dryRun=true";
   assert.match(
     await warningsOf("name,price,Shelf\nX,1,5\nY,1,6\nFishCo,1,7\n", trial),
@@ -150,7 +150,7 @@ test("the reply says how many new items start without stock", async () => {
   );
 });
 
-test("a row that matches an item of another name causes a question if matched by id, and a warning if by sku", async () => {
+test("a row named differently from the item it matches is refused if it matched by product id, and gets a warning if by sku", async () => {
   await send("Product ID,Name,Price\n901,Grüner Tee,18\n");
   const hose = "Product ID,Name,Price\n901,Garden Hose,99\n";
   assert.match(
@@ -169,7 +169,7 @@ test("a row that matches an item of another name causes a question if matched by
   assert.deepEqual(await item("Grüner Tee"), [0, 2_100, "901"]);
 });
 
-test("a body that is not a file of items is refused with the reason", async () => {
+test("an import with an empty body, no recognised columns or invalid parameters is refused", async () => {
   assert.match((await send("")).answer.body.error?.message ?? "", /body is empty/);
   assert.match((await send("a,b\n1,2\n")).answer.body.error?.message ?? "", /No row has column names/);
   assert.equal((await send("name\nA\n", "?dryrun=true")).answer.status, 400);
@@ -183,7 +183,7 @@ test("a body that is not a file of items is refused with the reason", async () =
   assert.equal(status, 415, "a page of another site may send this without asking");
 });
 
-test("an import requires the token, and a market whose processes all support imports", async (t) => {
+test("an import gets 401 without the operator's token, and 503 if the market's rules version is too old", async (t) => {
   const guarded = await worldFor(t, { token: "secret" });
   const url = "/stocks/import";
   assert.equal((await call(guarded.url + url, { method: "POST", body: "name,price\nA,1\n" })).status, 401);
@@ -195,7 +195,7 @@ test("an exception during an import fails that request without ending the proces
   const broken = t.mock.method(ImportPlan.prototype, "compare", () =>
     Promise.reject(new RangeError("broken")),
   );
-  assert.deepEqual(fateOf((await send("name,price\nE,1\n")).answer), [500, "internal"]);
+  assert.deepEqual(statusAndReason((await send("name,price\nE,1\n")).answer), [500, "internal"]);
   broken.mock.restore();
   assert.deepEqual(counts((await send("name,price\nE,1\n")).reply), [1, 0, 0]);
 });

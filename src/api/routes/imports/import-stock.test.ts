@@ -1,10 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fateOf, type World, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import {
+  statusAndReason,
+  type World,
+  worldFor,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { readRecords } from "../../spreadsheets/cells/table-records.ts";
 import { exportOf, importSuccessfully, refusal, send } from "./import.test-support.ts";
 
-/** Returns the non-empty cells of each item, except `as exported`. */
+/**
+ * Exports the market's items as CSV, and returns each item's non-empty cells by heading, except the `as exported`
+ * column.
+ */
 async function itemsOf(world: World): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
   const [headings = [], ...rows] = Array.from(
     readRecords([await exportOf(world)], ","),
@@ -27,7 +34,7 @@ const shop = [
   ",99,Air,size=43,,,0,2,,",
 ].join("\n");
 
-test("an export creates the same products, uses and locations in another market", async (t) => {
+test("importing one market's export into another market creates the same products, bundles and locations", async (t) => {
   const [first, second] = await Promise.all([worldFor(t), worldFor(t)]);
   const plain = await exportOf(first);
   assert.match(plain, /^name,sku,title,topic,price,quantity,retired,[a-z ,]*,unit,as exported\r\n.*,v1:/);
@@ -87,7 +94,7 @@ test("importing an edited export applies only the edits, exactly once, even afte
   assert.match(await refusal(world, file, "?location=north"), /each location has its own column/);
 });
 
-test("a column sets whether an item's terms cover its bundles, and an earlier export leaves the setting unchanged", async (t) => {
+test("the \"covers bundles\" column sets whether an item's limits also apply to bundles that contain it, and an older export does not reset it", async (t) => {
   const world = await worldFor(t);
   const covered = async (): Promise<readonly string[]> =>
     Object.entries(await itemsOf(world)).flatMap(([name, cells]) => (cells["covers bundles"] ? name : []));
@@ -104,7 +111,7 @@ test("a column sets whether an item's terms cover its bundles, and an earlier ex
   assert.deepEqual(await covered(), ["MC"]);
 });
 
-test("units go to the location in their row, or else to the import's location option", async (t) => {
+test("imported units go to the location named in their row, or else to the one in the `location` parameter", async (t) => {
   const world = await worldFor(t);
   const file = "name,price,location,quantity\nA,1,NORTH,2\nB,1,,3\n";
   assert.match(
@@ -129,7 +136,7 @@ test("units go to the location in their row, or else to the import's location op
   assert.deepEqual([A, B], [stock("4", "5"), stock("3", "1")]);
 });
 
-test("a shop's inventory replaces the stock from its file of products, and counts no unit twice", async (t) => {
+test("a Shopify inventory file replaces the stock that came from the products file, instead of adding to it", async (t) => {
   const world = await worldFor(t);
   const products =
     "Handle,Title,Option1 Name,Option1 Value,Variant Inventory Qty,Variant Price\nt,Tee,Size,S,5,9\nt,,,M,1,\n";
@@ -150,7 +157,7 @@ test("a shop's inventory replaces the stock from its file of products, and count
   });
 });
 
-test("a shop's files can be imported in any order without counting a unit twice", async (t) => {
+test("importing Shopify's and Square's stock counts one after another never counts a unit twice", async (t) => {
   const world = await worldFor(t);
   const products = "Handle,Title,Variant Inventory Qty,Variant Price\nt,Tee,10,9\n";
   const inventory = "Handle,Title,Option1 Value,SKU,HS Code,COO,Dock,Mall\nt,Tee,Default Title,,,,6,4\n";
@@ -176,7 +183,7 @@ test("a shop's files can be imported in any order without counting a unit twice"
   assert.match(await refusal(world, inventory, count), /10 units are held at "default"/);
 });
 
-test("invalid products and uses are refused with their line number", async (t) => {
+test("a row with an invalid `uses`, `options` or `product terms` cell is refused with its line number", async (t) => {
   const world = await worldFor(t);
   const cases: readonly (readonly [rows: string, cause: RegExp])[] = [
     ["A,1,,,,Nothing=1", /Line 2: The row uses "Nothing", but neither/],
@@ -195,14 +202,14 @@ test("invalid products and uses are refused with their line number", async (t) =
     assert.match(await refusal(world, `name,price,product,options,product terms,uses\n${rows}\n`), cause);
 });
 
-test("under older rules, plain files are imported and files that need newer rules are refused", async (t) => {
+test("under rules version 6, a simple file is imported, but a file with products, bundles or locations gets 503", async (t) => {
   const world = await worldFor(t, { rules: 6 });
   assert.equal((await importSuccessfully(world, "name,price\nA,1\n")).added, 1);
-  assert.deepEqual(fateOf(await send(world, shop)), [503, "unavailable"]);
+  assert.deepEqual(statusAndReason(await send(world, shop)), [503, "unavailable"]);
   assert.match(await exportOf(world), /\r\nA,,,,1,0,/);
 });
 
-test("items are compared even if one reply has no room for them all", async (t) => {
+test("an import finds all matching items even if a catalog's reply has room for only one", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, "name,sku,price\nA,a,1\nB,b,1\nC,c,1\n");
   world.market.rowsMax = 1;
@@ -212,7 +219,7 @@ test("items are compared even if one reply has no room for them all", async (t) 
   );
 });
 
-test("the second of two products with the same name is matched even in a file without the first", async (t) => {
+test("if two Shopify products share a title, a file with only the second one updates the second one", async (t) => {
   const world = await worldFor(t);
   const headings = "Handle,Title,Option1 Name,Option1 Value,Variant Price\n";
   const second = (price: number): string => `mug-2,Mug,,,${price}\ntee-2,Tee,Size,S,${price}\n`;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fateOf, shareWorld } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { shareWorld, statusAndReason } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
 const world = shareWorld();
 const terms = ["maxPerOrder", "maxPerCustomer", "availableFrom", "availableUntil", "unit", "retired"];
@@ -19,12 +19,12 @@ test("a new item may explicitly set its terms to none", async () => {
 
 test("a sale cannot end after the year 9999, in any time zone", async () => {
   const item = { name: "Late", priceMinor: 1, quantity: 1, availableUntil: "9999-12-31T23:59:59-05:00" };
-  assert.deepEqual(fateOf(await world.post("/stocks", item)), [400, "malformed"]);
+  assert.deepEqual(statusAndReason(await world.post("/stocks", item)), [400, "malformed"]);
 });
 
 test("a new item's sale cannot end before it begins", async () => {
   const item = { name: "Brief", priceMinor: 1, quantity: 1, availableFrom: "2027-03-01 09:00:00+0100" };
   const add = (availableUntil: string) => world.post("/stocks", { ...item, availableUntil });
-  assert.deepEqual(fateOf(await add("2027-03-01t07:59z")), [400, "malformed"]);
+  assert.deepEqual(statusAndReason(await add("2027-03-01t07:59z")), [400, "malformed"]);
   assert.equal((await add("2027-03-01t08:01z")).status, 200);
 });

@@ -4,8 +4,8 @@ import { before, describe, test } from "node:test";
 import { encodeCommand } from "../../../app/schema.ts";
 import { orderNumber } from "../../../lib/units.ts";
 import {
-  fateOf,
   shareWorld,
+  statusAndReason,
   until,
   worldFor,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
@@ -19,7 +19,7 @@ test("only a client whose cursor is an order lost in a restore gets an error", a
   for (let n = 0; n < 4; n++) await world.post("/orders", fish);
   const listed = async (query: string) => {
     const answer = await world.get(`/orders?${query}`);
-    return answer.status === 200 ? answer.body.list.map(({ number }) => number) : fateOf(answer);
+    return answer.status === 200 ? answer.body.list.map(({ number }) => number) : statusAndReason(answer);
   };
   assert.deepEqual(await listed("after=1"), [3, 2]);
   assert.deepEqual(await listed("after=3"), []);
@@ -176,5 +176,5 @@ test("orders are listed by time and status, and items by stock, sales and name",
     "/stocks?sort=price",
     "/stocks?sort=name&after=x",
   ])
-    assert.deepEqual(fateOf(await world.get(path)), [400, "malformed"], path);
+    assert.deepEqual(statusAndReason(await world.get(path)), [400, "malformed"], path);
 });

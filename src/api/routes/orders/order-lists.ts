@@ -12,7 +12,7 @@
 import { type OrderNumber, orderNumber, type Position, position } from "../../../lib/units.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
-import { mayBeReused } from "../../../protocol/restoration.ts";
+import { orderNumberMayBeReused } from "../../../protocol/restoration.ts";
 import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
 import type { Consistency } from "../../http/reads/consistency.ts";
 import { tryReadOrder } from "../../http/reads/decoding.ts";
@@ -157,7 +157,7 @@ export class OrderLists {
    */
   #possiblyLostOrder({ filter: { after }, consistency }: OrdersRead): OrderNumber | undefined {
     if (after === undefined || consistency.stale) return undefined;
-    return mayBeReused(this.#services.restorations, after) ? orderNumber(after) : undefined;
+    return orderNumberMayBeReused(this.#services.restorations, after) ? orderNumber(after) : undefined;
   }
 
   /**

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fateOf, shareWorld } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { shareWorld, statusAndReason } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
 const world = shareWorld();
 
@@ -37,7 +37,7 @@ test("a partial return appears in every later reply about the order", async () =
     );
   }
   const refused = await world.post("/orders/0/return", back);
-  assert.deepEqual(fateOf(refused), [409, "return-too-large"]);
+  assert.deepEqual(statusAndReason(refused), [409, "return-too-large"]);
   assert.match(refused.body.error?.message ?? "", /Only 1 units? of line 0 can still be returned, not 2/);
   await world.post("/orders/0/cancel", {});
   const feed = (await world.get("/changes")).body as unknown as { readonly data: readonly Change[] };
@@ -59,7 +59,7 @@ test("a malformed return is refused with the reason, and changes nothing", async
   ];
   for (const [body, message] of cases) {
     const answer = await world.post("/orders/0/return", body);
-    assert.deepEqual(fateOf(answer), [400, "malformed"]);
+    assert.deepEqual(statusAndReason(answer), [400, "malformed"]);
     assert.match(answer.body.error?.message ?? "", message);
   }
 });

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fateOf, shareWorld, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import {
+  shareWorld,
+  statusAndReason,
+  worldFor,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 
 const world = shareWorld();
@@ -84,7 +88,7 @@ test("reports of the maximum length are served, and an invalid request is refuse
     ["by=week", /"hour" or "day"/],
   ] as const) {
     const answer = await world.get(`/reports/sales?${query}`);
-    assert.deepEqual(fateOf(answer), [400, "malformed"], query);
+    assert.deepEqual(statusAndReason(answer), [400, "malformed"], query);
     assert.match(answer.body.error?.message ?? "", message);
   }
 });
@@ -97,7 +101,7 @@ test("report and order-history queries are never sent to a replica of an older v
   });
   for (const path of ["/reports/sales", "/orders/0/history"]) {
     const answer = await older.get(path);
-    assert.deepEqual(fateOf(answer), [503, "unavailable"]);
+    assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);
     assert.match(answer.body.error?.message ?? "", /when all of its order replicas run this version/);
   }
 });

@@ -138,7 +138,7 @@ function visitQueue({ context, http, parameter: name, body }: Visit, rooms: Room
       const place = room.visit(customer, ticket, nowMs);
       if (nowMs > room.heardMs + leaderSilenceMsMax) return respondProblem(http, leaderUnreachable);
       rooms.answers[place.status]++;
-      if (place.expiresIn !== undefined) http.peer?.spare?.();
+      if (place.expiresIn !== undefined) http.peer?.protectFromEviction?.();
       else if (place.retryIn >= longPauseSeconds) http.peer?.release?.();
       return respondData(http, JSON.stringify(place));
     }),

@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
 import {
-  fateOf,
+  statusAndReason,
   under,
   until,
   type World,
@@ -130,7 +130,7 @@ test("during an overlap, the documented receiver accepts deliveries with the pre
   const [shown] = await listed(world);
   assert.deepEqual([shown?.secret, shown?.overlapEndsAt], [undefined, rotated.overlapEndsAt]);
   for (const overlapSeconds of [-1, 1.5, "1", 30 * 86_400 + 1])
-    assert.deepEqual(fateOf(await world.post(`/webhooks/${id}/rotate`, { overlapSeconds })), [
+    assert.deepEqual(statusAndReason(await world.post(`/webhooks/${id}/rotate`, { overlapSeconds })), [
       400,
       "malformed",
     ]);
@@ -212,8 +212,8 @@ for (const [status, what] of [
 test("webhooks are added, listed and removed, and their secrets shown once", async (t) => {
   const world = await worldFor(t, { token: "sesame" });
   const token = { authorization: "Bearer sesame" };
-  assert.deepEqual(fateOf(await world.get("/webhooks")), [401, "unauthorized"]);
-  assert.deepEqual(fateOf(await world.post("/webhooks", { url: "https://127.0.0.1/" })), [
+  assert.deepEqual(statusAndReason(await world.get("/webhooks")), [401, "unauthorized"]);
+  assert.deepEqual(statusAndReason(await world.post("/webhooks", { url: "https://127.0.0.1/" })), [
     401,
     "unauthorized",
   ]);
@@ -226,11 +226,15 @@ test("webhooks are added, listed and removed, and their secrets shown once", asy
     "http://10.1/",
   ];
   for (const url of refused)
-    assert.deepEqual(fateOf(await world.post("/webhooks", { url }, token)), [400, "malformed"], String(url));
+    assert.deepEqual(
+      statusAndReason(await world.post("/webhooks", { url }, token)),
+      [400, "malformed"],
+      String(url),
+    );
   const missing = await world.get("/webhooks/7", { method: "DELETE", headers: token });
-  assert.deepEqual(fateOf(missing), [404, "webhook-not-found"]);
+  assert.deepEqual(statusAndReason(missing), [404, "webhook-not-found"]);
   const malformed = await world.get("/webhooks/x", { method: "DELETE", headers: token });
-  assert.deepEqual(fateOf(malformed), [400, "malformed"]);
+  assert.deepEqual(statusAndReason(malformed), [400, "malformed"]);
 
   const open = await worldFor(t, { allowsPrivateWebhooks: true });
   const url = "http://127.0.0.1:9/a?b=1";

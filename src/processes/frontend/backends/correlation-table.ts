@@ -4,7 +4,7 @@
  *
  * A `Map` alone would do the same. But a map that is constantly filled and emptied rebuilds its table again
  * and again, and the old tables keep every request that they ever held alive until the next full garbage
- * collection. That took a quarter of a front-end's time when it was measured here.
+ * collection. In a profile, that took a quarter of a front-end's time.
  */
 import { assert } from "../../../lib/assert.ts";
 
@@ -32,7 +32,7 @@ export class CorrelationTable<T> {
 
   /** `correlationId` must be `next`. */
   add(correlationId: number, value: T): void {
-    assert(correlationId === this.#next, "correlation ids are handed out in order");
+    assert(correlationId === this.#next, "correlation ids must be added in order");
     this.#next++;
     this.#size++;
     if (this.#size * 2 > this.#slots.length && this.#slots.length < slotsMax) this.#grow();

@@ -47,11 +47,12 @@ export class Links<P extends Peer> {
     addresses: readonly ServiceAddress[],
     peerAt: (address: ServiceAddress) => P & { link: number },
   ): void {
-    const isAt = ({ address }: P, { id, host, port }: ServiceAddress): boolean =>
+    const hasAddress = ({ address }: P, { id, host, port }: ServiceAddress): boolean =>
       address.id === id && address.host === host && address.port === port;
-    for (const peer of this.#peers) if (!addresses.some((address) => isAt(peer, address))) this.#drop(peer);
+    for (const peer of this.#peers)
+      if (!addresses.some((address) => hasAddress(peer, address))) this.#drop(peer);
     for (const address of addresses)
-      if (!this.#peers.some((peer) => isAt(peer, address))) this.#dial(peerAt(address));
+      if (!this.#peers.some((peer) => hasAddress(peer, address))) this.#dial(peerAt(address));
   }
 
   #dial(peer: P & { link: number }): void {

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { outboxLimits } from "../../../api/http/request/limits.ts";
 import { type FailureCode, failures } from "../../../lib/failure.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import { often, step } from "../testing/steps.test-support.ts";
+import { step, weighted } from "../testing/steps.test-support.ts";
 import { Outbox, type Settlement } from "./outbox.ts";
 
 const { deadlineMs, leaderlessMs } = orderTimes;
@@ -43,7 +43,7 @@ class World {
   }
 }
 
-const fates = (settlements: readonly Settlement<string>[]): readonly string[] =>
+const outcomesOf = (settlements: readonly Settlement<string>[]): readonly string[] =>
   settlements.map(({ pending, outcome }) => {
     return `${pending.request}: ${outcome.kind === "reply" ? "reply" : outcome.code}`;
   });
@@ -74,7 +74,7 @@ describe("the outbox", () => {
     assert.equal(world.refuse(1, "unavailable", 1, refused), undefined);
     world.tick(leaderlessMs);
     const settlement = world.refuse(1, "unavailable", leaderlessMs, refused);
-    assert.deepEqual(fates(settlement === undefined ? [] : [settlement]), ["refused: unavailable"]);
+    assert.deepEqual(outcomesOf(settlement === undefined ? [] : [settlement]), ["refused: unavailable"]);
     const doubtful = world.submit("doubtful");
     world.flush();
     world.lead(2, 1);
@@ -126,8 +126,8 @@ describe("the outbox", () => {
       const world = new World();
       world.submit("a");
       happens(world);
-      assert.deepEqual(fates(world.outbox.tick(deadlineMs - 1)), [], what);
-      assert.deepEqual(fates(world.outbox.tick(deadlineMs)), [`a: ${fate}`], what);
+      assert.deepEqual(outcomesOf(world.outbox.tick(deadlineMs - 1)), [], what);
+      assert.deepEqual(outcomesOf(world.outbox.tick(deadlineMs)), [`a: ${fate}`], what);
     }
   });
 
@@ -162,25 +162,25 @@ describe("the outbox", () => {
 });
 
 /** Random events for an outbox. Each advances the clock by `ms`. */
-const happening = fc.oneof(
-  often(4, step("submit")),
-  often(3, step("flush", { takes: fc.boolean() })),
-  often(2, step("lead", { replica: fc.nat(2) })),
-  often(1, step("nobody-leads")),
-  often(1, step("lose", { replica: fc.nat(2) })),
-  often(
+const randomEvent = fc.oneof(
+  weighted(4, step("submit")),
+  weighted(3, step("flush", { takes: fc.boolean() })),
+  weighted(2, step("lead", { replica: fc.nat(2) })),
+  weighted(1, step("nobody-leads")),
+  weighted(1, step("lose", { replica: fc.nat(2) })),
+  weighted(
     4,
     step("answer", {
       pick: fc.nat(),
       with: fc.constantFrom<"reply" | FailureCode>("reply", "not-leader", "unavailable", "outcome-unknown"),
     }),
   ),
-  often(3, step("wait", { ms: fc.integer({ min: 1, max: 4_000 }) })),
+  weighted(3, step("wait", { ms: fc.integer({ min: 1, max: 4_000 }) })),
 );
 
 test("for any event sequence, every order keeps its id, settles once by its deadline, and never wrongly fails as definite", () => {
   fc.assert(
-    fc.property(fc.array(happening, { maxLength: 80 }), (course) => {
+    fc.property(fc.array(randomEvent, { maxLength: 80 }), (course) => {
       let nowMs = 1;
       const outbox = new Outbox<number>(nowMs);
       const links = [1, 2, 3];

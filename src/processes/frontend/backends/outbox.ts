@@ -32,7 +32,8 @@ export interface PendingSubmission<T> {
   maybeExecuted: boolean;
   queued: boolean;
   settled: boolean;
-  retryMs: number;
+  /** When a refused submission is sent again. */
+  retryAtMs: number;
 }
 
 export interface Settlement<T> {
@@ -97,7 +98,7 @@ export class Outbox<T> {
       maybeExecuted: false,
       queued: false,
       settled: false,
-      retryMs: 0,
+      retryAtMs: 0,
     };
     this.#pending.add(pending.correlationId, pending);
     this.#bytes += command.length;
@@ -141,7 +142,7 @@ export class Outbox<T> {
     const leader = this.#leader;
     const outgoing = this.#outgoing;
     if (outgoing.length === 0) return;
-    assert(leader !== undefined, "submissions are queued only for a leader");
+    assert(leader !== undefined, "submissions are queued although no leader is known");
     this.#outgoing = [];
     for (let at = 0; at < outgoing.length; ) {
       const frame: PendingSubmission<T>[] = [];
@@ -153,9 +154,9 @@ export class Outbox<T> {
         bytes += pending.command.length;
       }
       if (frame.length === 0) continue;
-      const taken = send(leader.link, frame);
+      const wasSent = send(leader.link, frame);
       for (const pending of frame) {
-        if (taken) this.#markSent(pending, leader.link);
+        if (wasSent) this.#markSent(pending, leader.link);
         else this.#retryLater(nowMs, pending);
       }
     }
@@ -167,6 +168,7 @@ export class Outbox<T> {
     pending.link = link;
   }
 
+  /** Handles a replica's answer to a submission. Returns the settlement if the submission is finished. */
   result(nowMs: number, link: number, result: SubmissionOutcome): Settlement<T> | undefined {
     const pending = this.#pending.get(result.correlationId);
     if (pending === undefined) return undefined;
@@ -211,14 +213,14 @@ export class Outbox<T> {
       const pending = this.#retries[due] as PendingSubmission<T>;
       // Retries keep the order of the refusals: one that is due may wait for those before it, at most a fifth
       // of a second.
-      if (pending.retryMs > nowMs) break;
+      if (pending.retryAtMs > nowMs) break;
       if (this.#leader !== undefined && !pending.settled && pending.link === undefined) this.#queue(pending);
     }
     if (due > 0) this.#retries = this.#retries.slice(due);
   }
 
   #retryLater(nowMs: number, pending: PendingSubmission<T>, afterMs: number = outboxLimits.retryMs): void {
-    pending.retryMs = nowMs + afterMs;
+    pending.retryAtMs = nowMs + afterMs;
     this.#retries.push(pending);
   }
 

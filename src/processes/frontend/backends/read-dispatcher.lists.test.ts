@@ -16,14 +16,14 @@ const deadlineMs = 3_000;
  * How a process behaves: it works, is busy and refuses lists, answers lists late, is stopped, or has no
  * market.
  */
-type Conduct = "well" | "refusing" | "slow" | "stopped" | "empty";
+type Behaviour = "well" | "refusing" | "slow" | "stopped" | "empty";
 
 /**
  * Replicas 1 to 3, of which 3 leads, and catalogs 11 and 12, with a real `ReadDispatcher` and a clock that
  * the test sets.
  */
 class World {
-  readonly #conduct = new Map<number, Conduct>();
+  readonly #conduct = new Map<number, Behaviour>();
   readonly asked: number[] = [];
   readonly ended: string[] = [];
   nowMs = 0;
@@ -42,8 +42,8 @@ class World {
     this.#reads.catalogsChanged(links);
   }
 
-  behave(conduct: Conduct, ...links: readonly number[]): void {
-    for (const link of links) this.#conduct.set(link, conduct);
+  behave(behaviour: Behaviour, ...links: readonly number[]): void {
+    for (const link of links) this.#conduct.set(link, behaviour);
   }
 
   ask(query: ListQuery, answered: OnAnswer = ({ kind }) => this.ended.push(kind)): void {
@@ -73,9 +73,9 @@ class World {
       for (const { correlationId, query } of questions) {
         const isProbe = query.kind === "position";
         if (!isProbe) this.asked.push(link);
-        const conduct = this.#conduct.get(link) ?? "well";
-        if (conduct === "stopped" || (conduct === "slow" && !isProbe)) continue;
-        const refuses = conduct === "empty" || (conduct === "refusing" && !isProbe);
+        const behaviour = this.#conduct.get(link) ?? "well";
+        if (behaviour === "stopped" || (behaviour === "slow" && !isProbe)) continue;
+        const refuses = behaviour === "empty" || (behaviour === "refusing" && !isProbe);
         const found = {
           kind: "rows",
           correlationId,
@@ -221,7 +221,7 @@ test("for any event sequence, every list query completes exactly once by its dea
     step("ask", { query: fc.constantFrom(orders, items) }),
     step("behave", {
       link: fc.constantFrom(...links),
-      conduct: fc.constantFrom<Conduct>("well", "refusing", "slow", "stopped", "empty"),
+      behaviour: fc.constantFrom<Behaviour>("well", "refusing", "slow", "stopped", "empty"),
     }),
     step("links", { open: fc.subarray(links) }),
     step("pass", { ms: fc.integer({ min: 1, max: 90 }) }),
@@ -241,7 +241,7 @@ test("for any event sequence, every list query completes exactly once by its dea
           world.ask(now.query, () => {
             end.count++;
           });
-        } else if (now.kind === "behave") world.behave(now.conduct, now.link);
+        } else if (now.kind === "behave") world.behave(now.behaviour, now.link);
         else if (now.kind === "links") {
           const replicas = now.open.filter((link) => link < 10);
           world.links(replicas, replicas.includes(3) ? 3 : undefined);

@@ -272,7 +272,7 @@ test("reads are sent in frames of about a mebibyte at most, however many there a
 });
 
 /** Random events for a read dispatcher. The clock only moves forward. */
-const happening = fc.oneof(
+const randomEvent = fc.oneof(
   step("ask", {
     query: fc.constantFrom(item, order, items, orders),
     freshness: fc.constantFrom(stale, latest, atLeast),
@@ -288,7 +288,7 @@ const happening = fc.oneof(
 
 test("for any event sequence, every read is answered once by its deadline, and only a leader answers leader reads", () => {
   fc.assert(
-    fc.property(fc.array(happening, { maxLength: 80 }), (course) => {
+    fc.property(fc.array(randomEvent, { maxLength: 80 }), (course) => {
       const dispatcher = new ReadDispatcher();
       let nowMs = 0;
       let links: readonly number[] = [];

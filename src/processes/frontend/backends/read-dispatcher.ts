@@ -18,9 +18,9 @@ import { CorrelationTable } from "./correlation-table.ts";
 import { noTimer, type TimerEntry, TimerWheel } from "./timer-wheel.ts";
 
 /** Processes that receive reads in round-robin order. */
-interface Group {
+interface LinkGroup {
   links: readonly number[];
-  turn: number;
+  nextIndex: number;
 }
 
 interface PendingRead extends ReadRequest, TimerEntry<PendingRead> {
@@ -34,7 +34,7 @@ interface PendingRead extends ReadRequest, TimerEntry<PendingRead> {
   /** How many more times the read may switch links without waiting for `retryMs`. */
   switchesLeft: number;
   /** The group of a process that refused this list although it answered the probe. No other group is asked then. */
-  overloaded: Group | undefined;
+  overloadedGroup: LinkGroup | undefined;
 }
 
 /** Sends read requests on a link in one frame. Returns false, and sends nothing, if the link cannot take more now. */
@@ -51,18 +51,18 @@ function allowedSwitches(recipient: Recipient, freshness: Freshness): number {
 const noLinks: readonly number[] = [];
 
 /** Values of `#avoidedUntil` without a time limit: for a link that left a read unanswered, and for one that failed a probe. */
-const silent = Number.MAX_SAFE_INTEGER;
-const stopped = Number.POSITIVE_INFINITY;
+const avoidedAsSilent = Number.MAX_SAFE_INTEGER;
+const avoidedAsStopped = Number.POSITIVE_INFINITY;
 
 export class ReadDispatcher {
   readonly #pending = new CorrelationTable<PendingRead>();
   /** All reads, each with the time of its next action: its deadline at the latest. */
   readonly #wheel = new TimerWheel<PendingRead>();
   #outgoing: PendingRead[] = [];
-  readonly #replicas: Group = { links: noLinks, turn: 0 };
-  readonly #followers: Group = { links: noLinks, turn: 0 };
-  readonly #leader: Group = { links: noLinks, turn: 0 };
-  readonly #catalogs: Group = { links: noLinks, turn: 0 };
+  readonly #replicas: LinkGroup = { links: noLinks, nextIndex: 0 };
+  readonly #followers: LinkGroup = { links: noLinks, nextIndex: 0 };
+  readonly #leader: LinkGroup = { links: noLinks, nextIndex: 0 };
+  readonly #catalogs: LinkGroup = { links: noLinks, nextIndex: 0 };
   /** Links that are used only as a last resort, each until the given time or until it answers a read. */
   readonly #avoidedUntil = new Map<number, number>();
 
@@ -106,7 +106,7 @@ export class ReadDispatcher {
       link: undefined,
       tried: noLinks,
       switchesLeft: allowedSwitches(recipient, freshness),
-      overloaded: undefined,
+      overloadedGroup: undefined,
       ...noTimer,
     };
     this.#pending.add(read.correlationId, read);
@@ -123,8 +123,8 @@ export class ReadDispatcher {
       nowMs + queryLimits.slowAfterMs,
       ({ kind }) => {
         if (kind === "rows" || list.link !== link) return;
-        this.#avoidedUntil.set(link, stopped);
-        this.#moveOn(list, link);
+        this.#avoidedUntil.set(link, avoidedAsStopped);
+        this.#tryNextLink(list, link);
       },
     );
   }
@@ -137,28 +137,28 @@ export class ReadDispatcher {
     this.#replicas.links = links;
     this.#followers.links = links.filter((link) => link !== leader);
     this.#leader.links = leader === undefined ? noLinks : [leader];
-    this.#redirect();
+    this.#rerouteReads();
   }
 
   /** Updates the open links to catalogs. Reads whose link is closed are sent again. */
   catalogsChanged(catalogs: readonly number[]): void {
     this.#catalogs.links = catalogs;
-    this.#redirect();
+    this.#rerouteReads();
   }
 
-  #redirect(): void {
+  #rerouteReads(): void {
     const open = [...this.#replicas.links, ...this.#catalogs.links];
     this.#outgoing = [];
-    const gone: PendingRead[] = [];
+    const unreachableReads: PendingRead[] = [];
     for (const link of this.#avoidedUntil.keys()) if (!open.includes(link)) this.#avoidedUntil.delete(link);
     for (const read of this.#pending.values()) {
       const { link, recipient } = read;
       if (link !== undefined && (recipient === "leader" ? this.#leader.links : open).includes(link)) continue;
-      if (typeof recipient === "number" && !open.includes(recipient)) gone.push(read);
+      if (typeof recipient === "number" && !open.includes(recipient)) unreachableReads.push(read);
       else this.#sendAgain(read);
     }
     // The callbacks may send new reads at once.
-    for (const read of gone) this.#fail(read);
+    for (const read of unreachableReads) this.#fail(read);
   }
 
   /** Sends one frame per link, or several if there are many reads. Reads without a link wait until there is one. */
@@ -171,7 +171,7 @@ export class ReadDispatcher {
       if (this.#pending.get(read.correlationId) !== read || read.link !== undefined) continue;
       const link = this.#chooseLink(nowMs, read);
       if (link === undefined) {
-        if (read.overloaded !== undefined) this.#fail(read);
+        if (read.overloadedGroup !== undefined) this.#fail(read);
         else if (read.tried.length > 0) this.#retryLater(nowMs, read);
         continue;
       }
@@ -198,7 +198,7 @@ export class ReadDispatcher {
     }
   }
 
-  #route({ recipient, query, freshness, switchesLeft, overloaded }: PendingRead): readonly Group[] {
+  #route({ recipient, query, freshness, switchesLeft, overloadedGroup }: PendingRead): readonly LinkGroup[] {
     if (recipient === "leader") return [this.#leader];
     if (recipient === "catalog") return [this.#catalogs, this.#replicas];
     if (recipient === "replica") {
@@ -207,9 +207,9 @@ export class ReadDispatcher {
       const hasSwitched = freshness.kind === "at-least" && switchesLeft === 0;
       return hasSwitched ? [this.#leader, this.#replicas] : [this.#replicas];
     }
-    if (overloaded !== undefined) return [overloaded];
-    const isOfItems = query.kind === "items" || query.kind === "ranked-items";
-    return isOfItems ? [this.#catalogs, this.#followers, this.#leader] : [this.#followers, this.#leader];
+    if (overloadedGroup !== undefined) return [overloadedGroup];
+    const isItemList = query.kind === "items" || query.kind === "ranked-items";
+    return isItemList ? [this.#catalogs, this.#followers, this.#leader] : [this.#followers, this.#leader];
   }
 
   /**
@@ -217,66 +217,68 @@ export class ReadDispatcher {
    * ends first.
    */
   #chooseLink(nowMs: number, read: PendingRead): number | undefined {
-    const { recipient, tried, overloaded } = read;
+    const { recipient, tried, overloadedGroup } = read;
     if (typeof recipient === "number") return recipient;
     let best: { readonly link: number; readonly untilMs: number } | undefined;
     for (const group of this.#route(read)) {
-      const { links, turn } = group;
-      for (let at = turn; at < turn + links.length; at++) {
+      const { links, nextIndex } = group;
+      for (let at = nextIndex; at < nextIndex + links.length; at++) {
         const link = links[at % links.length] as number;
         if (tried.includes(link)) continue;
         const untilMs = this.#avoidedUntil.get(link) ?? nowMs;
         // Lists avoid only stopped processes. Otherwise busy followers would pass their lists on to the leader.
-        if (recipient === "list" ? untilMs !== stopped : untilMs <= nowMs) {
-          group.turn = (at + 1) % links.length;
+        if (recipient === "list" ? untilMs !== avoidedAsStopped : untilMs <= nowMs) {
+          group.nextIndex = (at + 1) % links.length;
           return link;
         }
         if (best === undefined || untilMs < best.untilMs) best = { link, untilMs };
       }
-      group.turn++;
+      group.nextIndex++;
     }
-    return overloaded === undefined ? best?.link : undefined;
+    return overloadedGroup === undefined ? best?.link : undefined;
   }
 
+  /** Handles a reply that has arrived on this link. */
   answer(nowMs: number, link: number, answer: ReadReply): void {
     this.#avoidedUntil.delete(link);
     const read = this.#pending.get(answer.correlationId);
     if (read === undefined) return;
     // Rows are accepted from any link. A failure counts only if it belongs to the read's current attempt.
     if (answer.kind === "rows") this.#complete(read, answer, this.#catalogs.links.includes(link));
-    else if (read.link === link) this.#refused(nowMs, read, link);
+    else if (read.link === link) this.#handleRefusal(nowMs, read, link);
   }
 
-  #refused(nowMs: number, read: PendingRead, link: number): void {
+  #handleRefusal(nowMs: number, read: PendingRead, link: number): void {
     const { recipient } = read;
     if (typeof recipient === "number") return this.#fail(read);
-    if (recipient === "list") read.overloaded ??= this.#route(read).find(({ links }) => links.includes(link));
+    if (recipient === "list")
+      read.overloadedGroup ??= this.#route(read).find(({ links }) => links.includes(link));
     else if (recipient !== "leader") this.#avoidedUntil.set(link, nowMs + queryLimits.avoidMs);
-    return read.switchesLeft > 0 ? this.#moveOn(read, link) : this.#retryLater(nowMs, read);
+    return read.switchesLeft > 0 ? this.#tryNextLink(read, link) : this.#retryLater(nowMs, read);
   }
 
   tick(nowMs: number): void {
     for (const read of this.#wheel.takeDue(nowMs)) {
       if (read.deadlineMs <= nowMs) this.#fail(read);
       else if (read.link === undefined) this.#sendAgain(read);
-      else this.#unanswered(nowMs, read, read.link);
+      else this.#handleSlowRead(nowMs, read, read.link);
     }
   }
 
   /** A process that is stopped, or does not reach a position, must not delay a read that another can answer. */
-  #unanswered(nowMs: number, read: PendingRead, link: number): void {
+  #handleSlowRead(nowMs: number, read: PendingRead, link: number): void {
     if (read.recipient === "list") {
       this.#outgoing.push(this.#addProbe(nowMs, read, link));
       this.#schedule(read, nowMs + queryLimits.slowAfterMs);
       return;
     }
-    if (this.#avoidedUntil.get(link) !== stopped) this.#avoidedUntil.set(link, silent);
+    if (this.#avoidedUntil.get(link) !== avoidedAsStopped) this.#avoidedUntil.set(link, avoidedAsSilent);
     const isOther = (other: number): boolean => other !== link && !read.tried.includes(other);
-    if (this.#route(read).some(({ links }) => links.some(isOther))) this.#moveOn(read, link);
+    if (this.#route(read).some(({ links }) => links.some(isOther))) this.#tryNextLink(read, link);
     else this.#wheel.set(read, read.deadlineMs);
   }
 
-  #moveOn(read: PendingRead, from: number): void {
+  #tryNextLink(read: PendingRead, from: number): void {
     read.tried = [...read.tried, from];
     read.switchesLeft--;
     this.#sendAgain(read);

@@ -27,7 +27,11 @@ import type { Hello } from "../../../protocol/hello.ts";
 import type { ClaimsEnd, Invalidation, LeaseGrant } from "../../../protocol/lease.ts";
 import type { FrontendConfig, ProcessEvent } from "../../../protocol/process.ts";
 import type { Freshness, Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
-import { inFirstProtocol, isUnderstood, readRequests } from "../../../protocol/reads/read-request.ts";
+import {
+  downgradeToVersion1,
+  isSupportedByProtocol,
+  readRequests,
+} from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { TracedRequest } from "../../../protocol/request-events.ts";
 import type { GateNotice } from "../../../protocol/service.ts";
@@ -41,10 +45,10 @@ import {
   type RulesNotice,
   serviceFrames,
 } from "../../../protocol/service.ts";
+import { DeadLinkDetector, silenceTimes } from "./dead-link-detector.ts";
 import { Links, type Peer } from "./links.ts";
 import { Outbox, type PendingSubmission } from "./outbox.ts";
 import { ReadDispatcher } from "./read-dispatcher.ts";
-import { SilenceWatch, silenceTimes } from "./silence.ts";
 import { TracedSubmissions } from "./traced-submissions.ts";
 
 interface Replica extends Peer {
@@ -106,7 +110,7 @@ export class Replicas implements ReplicaClient {
   readonly #outbox: Outbox<OnSettled>;
   readonly #reads = new ReadDispatcher();
   readonly #traced = new TracedSubmissions();
-  readonly #silence: SilenceWatch;
+  readonly #deadLinks: DeadLinkDetector;
   readonly #timer: RestingTimer;
   #lastLink = 0;
   #leader: KnownLeader | undefined;
@@ -119,9 +123,9 @@ export class Replicas implements ReplicaClient {
    */
   #awaited = { position: 0, reportedMs: 0 };
   /** When a request last had something to send. */
-  #usedMs: number;
+  #lastUsedMs: number;
   /** When the leader last sent a frame, or the replicas were last woken. */
-  #awakeMs = 0;
+  #lastAwakeMs = 0;
   /** The items that were named by submissions since the last flush. */
   #toClaim: ItemReference[] = [];
   #resendsReported = 0;
@@ -139,7 +143,7 @@ export class Replicas implements ReplicaClient {
   ) {
     this.#host = host;
     this.#lastLeaderMs = host.now();
-    this.#usedMs = this.#lastLeaderMs;
+    this.#lastUsedMs = this.#lastLeaderMs;
     this.#outbox = new Outbox(this.#lastLeaderMs);
     const { cluster, name } = config;
     const hello: Hello = { cluster, role: "frontend", name, id: latestRules, incarnation };
@@ -156,22 +160,22 @@ export class Replicas implements ReplicaClient {
       opened: ({ address }) => this.#catalogsChanged("peer-connected", address),
       frame: ({ link }, kind, body) => {
         if (kind !== serviceFrames.readReplies.kind)
-          throw new DecodeError(`a frame of kind ${kind} from a catalog`);
+          throw new DecodeError(`a catalog sent an unexpected frame of kind ${kind}`);
         this.#repliesReceived(host.now(), link, serviceFrames.readReplies.read(body));
       },
       closed: ({ address }) => this.#catalogsChanged("peer-lost", address),
     });
-    this.#silence = new SilenceWatch(this.#lastLeaderMs, {
+    this.#deadLinks = new DeadLinkDetector(this.#lastLeaderMs, {
       // Any answer shows that the link is alive, even a refusal.
-      ask: (link) =>
+      probe: (link) =>
         this.#reads.ask(
           { kind: "position" },
           { kind: "stale" },
           link,
-          host.now() + silenceTimes.giveUpAfterMs,
+          host.now() + silenceTimes.disconnectAfterMs,
           () => {},
         ),
-      giveUp: (link) => this.#links.reset(link),
+      disconnect: (link) => this.#links.reset(link),
     });
     this.#timer = new RestingTimer(clockTimes.tickMs, {
       tick: () => this.#tick(),
@@ -334,8 +338,8 @@ export class Replicas implements ReplicaClient {
   #frameReceived(replica: Replica, kind: number, body: ByteReader): void {
     const nowMs = this.#host.now();
     const { leaseHolder } = this.#host;
-    this.#silence.heard(replica.link);
-    if (replica.link === this.#leader?.link) this.#awakeMs = nowMs;
+    this.#deadLinks.noteActivity(replica.link);
+    if (replica.link === this.#leader?.link) this.#lastAwakeMs = nowMs;
     switch (kind) {
       case serviceFrames.outcomes.kind:
         for (const result of serviceFrames.outcomes.read(body)) {
@@ -373,7 +377,7 @@ export class Replicas implements ReplicaClient {
         return;
       }
       default:
-        throw new DecodeError(`a frame of kind ${kind} from an order replica`);
+        throw new DecodeError(`an order replica sent an unexpected frame of kind ${kind}`);
     }
   }
 
@@ -407,7 +411,7 @@ export class Replicas implements ReplicaClient {
   #linkClosed(replica: Replica, link: number): void {
     const nowMs = this.#host.now();
     replica.notice = undefined;
-    this.#silence.heard(link);
+    this.#deadLinks.noteActivity(link);
     this.#outbox.linkLost(nowMs, link);
     this.#host.emit({ kind: "peer-lost", peer: replica.address.name });
     this.#leadershipChanged(nowMs);
@@ -417,12 +421,12 @@ export class Replicas implements ReplicaClient {
     const before = this.#leader;
     // A replica that has sent nothing yet may be stopped: its operating system accepts connections all the
     // same.
-    const heard = this.#links.peers.filter(({ link, notice }) => link !== 0 && notice !== undefined);
-    const leader = chooseLeader(heard);
+    const responsive = this.#links.peers.filter(({ link, notice }) => link !== 0 && notice !== undefined);
+    const leader = chooseLeader(responsive);
     if (before !== undefined) this.#lastLeaderMs = nowMs;
     this.#leader = leader;
     this.#outbox.leaderChanged(nowMs, leader);
-    const links = heard.map(({ link }) => link);
+    const links = responsive.map(({ link }) => link);
     this.#reads.linksChanged(links, leader?.link);
     this.#host.leaseHolder.leaderChanged(leader);
     this.#timer.wake();
@@ -440,9 +444,9 @@ export class Replicas implements ReplicaClient {
     return this.#leader === undefined || this.#outbox.size + this.#reads.size > 0;
   }
 
-  /** A front-end with links to other machines is never idle, because those links are monitored continuously (silence.ts). */
+  /** A front-end with links to other machines is never idle, because those links are monitored continuously (dead-link-detector.ts). */
   get #isIdle(): boolean {
-    const isUnused = this.#host.now() - this.#usedMs > 2 * clockTimes.idleMs;
+    const isUnused = this.#host.now() - this.#lastUsedMs > 2 * clockTimes.idleMs;
     const isWorking = this.#hasWork && !this.isWorkIdle;
     return isUnused && !isWorking && this.#links.peers.every(({ address }) => address.key === undefined);
   }
@@ -452,16 +456,16 @@ export class Replicas implements ReplicaClient {
    * market was idle.
    */
   #wakeReplicas(nowMs: number): void {
-    this.#awakeMs = nowMs;
+    this.#lastAwakeMs = nowMs;
     for (const { link, notice } of this.#links.peers)
       if ((notice?.protocol ?? 1) >= protocolSince.wake) this.#links.send(link, serviceFrames.wake, {});
   }
 
   #tick(): void {
     const nowMs = this.#host.now();
-    if (this.#isBusy && nowMs - this.#awakeMs >= clockTimes.wakeMs) this.#wakeReplicas(nowMs);
+    if (this.#isBusy && nowMs - this.#lastAwakeMs >= clockTimes.wakeMs) this.#wakeReplicas(nowMs);
     this.#host.leaseHolder.tick(nowMs);
-    this.#silence.tick(nowMs, this.#links.peers);
+    this.#deadLinks.tick(nowMs, this.#links.peers);
     this.#notifyAwaitingRules();
     for (const settlement of this.#outbox.tick(nowMs)) settlement.pending.request(settlement, nowMs);
     this.#reads.tick(nowMs);
@@ -477,7 +481,7 @@ export class Replicas implements ReplicaClient {
   #scheduleFlush(): void {
     if (this.#flushScheduled) return;
     this.#flushScheduled = true;
-    this.#usedMs = this.#host.now();
+    this.#lastUsedMs = this.#host.now();
     this.#timer.wake();
     setImmediate(() => {
       this.#flushScheduled = false;
@@ -539,9 +543,12 @@ export class Replicas implements ReplicaClient {
     const protocol = replica.notice?.protocol ?? 1;
     // An older replica may have connected since the read began. An unknown query would make it disconnect, so the read
     // is left to time out.
-    const known =
-      protocol < latestProtocol ? requests.filter((request) => isUnderstood(request, protocol)) : requests;
-    const understood = protocol < protocolSince.readDeadlines ? known.map(inFirstProtocol) : known;
-    return this.#links.send(link, readRequests, understood);
+    const supported =
+      protocol < latestProtocol
+        ? requests.filter((request) => isSupportedByProtocol(request, protocol))
+        : requests;
+    const compatible =
+      protocol < protocolSince.readDeadlines ? supported.map(downgradeToVersion1) : supported;
+    return this.#links.send(link, readRequests, compatible);
   };
 }

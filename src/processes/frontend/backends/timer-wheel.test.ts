@@ -3,11 +3,11 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { noTimer, type TimerEntry, TimerWheel } from "./timer-wheel.ts";
 
-interface Thing extends TimerEntry<Thing> {
+interface TestEntry extends TimerEntry<TestEntry> {
   readonly name: number;
 }
 
-const thing = (name: number): Thing => ({ name, ...noTimer });
+const testEntry = (name: number): TestEntry => ({ name, ...noTimer });
 
 test("a wheel returns each entry once, at the first check at or after its time, however often it was set and moved", () => {
   const step = fc.oneof(
@@ -17,16 +17,16 @@ test("a wheel returns each entry once, at the first check at or after its time, 
   );
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), fc.nat(100_000), (course, startMs) => {
-      const wheel = new TimerWheel<Thing>();
-      const things = Array.from({ length: 21 }, (_, name) => thing(name));
+      const wheel = new TimerWheel<TestEntry>();
+      const things = Array.from({ length: 21 }, (_, name) => testEntry(name));
       const model = new Map<number, number>();
       let nowMs = startMs;
       for (const now of course) {
         if ("set" in now) {
-          wheel.set(things[now.set] as Thing, nowMs + now.inMs);
+          wheel.set(things[now.set] as TestEntry, nowMs + now.inMs);
           model.set(now.set, nowMs + now.inMs);
         } else if ("clear" in now) {
-          wheel.clear(things[now.clear] as Thing);
+          wheel.clear(things[now.clear] as TestEntry);
           model.delete(now.clear);
         } else {
           nowMs += now.lookAfterMs;
@@ -41,12 +41,12 @@ test("a wheel returns each entry once, at the first check at or after its time, 
 });
 
 test("checking a wheel does not touch entries that are not due for a while", () => {
-  const wheel = new TimerWheel<Thing>();
+  const wheel = new TimerWheel<TestEntry>();
   wheel.takeDue(1_000);
   let looked = 0;
   for (let name = 0; name < 1_000; name++) {
     let dueMs = 0;
-    const watched: Thing = {
+    const watched: TestEntry = {
       name,
       ...noTimer,
       get dueMs() {
@@ -59,7 +59,7 @@ test("checking a wheel does not touch entries that are not due for a while", () 
     };
     wheel.set(watched, 4_000);
   }
-  wheel.set(thing(1_000), 1_020);
+  wheel.set(testEntry(1_000), 1_020);
   looked = 0;
   assert.deepEqual(
     wheel.takeDue(3_900).map(({ name }) => name),

@@ -9,7 +9,7 @@ const slotMs = 10;
  * A power of two. An entry that is due later than one turn of the wheel is checked, and left in place, once a
  * turn.
  */
-const slots = 512;
+const slotCount = 512;
 
 /** Fields that each entry carries and only the wheel writes. A new entry has `noTimer`. */
 export interface TimerEntry<T> {
@@ -23,29 +23,29 @@ export interface TimerEntry<T> {
 export const noTimer = { dueMs: 0, dueSlot: -1, previousInSlot: undefined, nextInSlot: undefined } as const;
 
 export class TimerWheel<T extends TimerEntry<T>> {
-  readonly #first = new Array<T | undefined>(slots).fill(undefined);
+  readonly #slotHeads = new Array<T | undefined>(slotCount).fill(undefined);
   /**
    * The latest slot, counted from time 0, that `takeDue` has checked. It may still hold entries that are due
    * in it.
    */
-  #now = 0;
+  #currentSlot = 0;
 
   /** Sets the time of an entry, and replaces any earlier one. */
   set(entry: T, dueMs: number): void {
     this.clear(entry);
-    const slot = Math.max(this.#now, Math.floor(dueMs / slotMs)) & (slots - 1);
-    const after = this.#first[slot];
+    const slot = Math.max(this.#currentSlot, Math.floor(dueMs / slotMs)) & (slotCount - 1);
+    const head = this.#slotHeads[slot];
     entry.dueMs = dueMs;
     entry.dueSlot = slot;
-    entry.nextInSlot = after;
-    if (after !== undefined) after.previousInSlot = entry;
-    this.#first[slot] = entry;
+    entry.nextInSlot = head;
+    if (head !== undefined) head.previousInSlot = entry;
+    this.#slotHeads[slot] = entry;
   }
 
   clear(entry: T): void {
     const { dueSlot, previousInSlot, nextInSlot } = entry;
     if (dueSlot === -1) return;
-    if (previousInSlot === undefined) this.#first[dueSlot] = nextInSlot;
+    if (previousInSlot === undefined) this.#slotHeads[dueSlot] = nextInSlot;
     else previousInSlot.nextInSlot = nextInSlot;
     if (nextInSlot !== undefined) nextInSlot.previousInSlot = previousInSlot;
     entry.dueSlot = -1;
@@ -57,8 +57,8 @@ export class TimerWheel<T extends TimerEntry<T>> {
   takeDue(nowMs: number): T[] {
     const last = Math.floor(nowMs / slotMs);
     const taken: T[] = [];
-    for (let slot = Math.max(this.#now, last - slots + 1); slot <= last; slot++) {
-      let entry = this.#first[slot & (slots - 1)];
+    for (let slot = Math.max(this.#currentSlot, last - slotCount + 1); slot <= last; slot++) {
+      let entry = this.#slotHeads[slot & (slotCount - 1)];
       while (entry !== undefined) {
         const { nextInSlot }: T = entry;
         if (entry.dueMs <= nowMs) {
@@ -68,7 +68,7 @@ export class TimerWheel<T extends TimerEntry<T>> {
         entry = nextInSlot;
       }
     }
-    this.#now = Math.max(this.#now, last);
+    this.#currentSlot = Math.max(this.#currentSlot, last);
     return taken;
   }
 }

@@ -13,7 +13,7 @@ const item = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
 const page: CacheableRead = { kind: "page", topic: undefined };
 
 /** A world in which the lease is held and these replies are cached. */
-function warm(...cached: readonly CacheableRead[]) {
+function worldWithWarmCache(...cached: readonly CacheableRead[]) {
   const world = new LeaseWorld(8);
   world.tick();
   world.deliver(false);
@@ -46,7 +46,7 @@ function warm(...cached: readonly CacheableRead[]) {
 
 test("a claim by id or name delays reads of that item and its page, but not of other items", () => {
   for (const reference of [item(2), { kind: "name", name: "ITEM2" } as const]) {
-    const { world, claim, end } = warm(item(1), item(2), page);
+    const { world, claim, end } = worldWithWarmCache(item(1), item(2), page);
     claim(item(9));
     assert.equal(world.read(page)?.answered, "shown");
     claim(reference);
@@ -62,7 +62,7 @@ test("a claim by id or name delays reads of that item and its page, but not of o
 });
 
 test("a cache miss is fetched at once, and waits only if the item turns out to be claimed", () => {
-  const { world, claim, end } = warm();
+  const { world, claim, end } = worldWithWarmCache();
   claim({ kind: "name", name: "Item2" });
   const [other, claimed] = [world.read(item(1)), world.read(item(2))];
   world.answer(0, 0, false);
@@ -74,7 +74,7 @@ test("a cache miss is fetched at once, and waits only if the item turns out to b
 });
 
 test("a cache miss rejects a fetched value that an entry covered by a claim has since invalidated", () => {
-  const { world, claim, cover, end } = warm();
+  const { world, claim, cover, end } = worldWithWarmCache();
   claim(item(2));
   const read = world.read(item(2));
   cover(2);
@@ -84,7 +84,7 @@ test("a cache miss rejects a fetched value that an entry covered by a claim has 
 });
 
 test("a read waits only for the claims that were open when it began, and then sees the entries that they covered", () => {
-  const { world, claim, cover, end, readPastCache } = warm(item(1));
+  const { world, claim, cover, end, readPastCache } = worldWithWarmCache(item(1));
   claim(item(1));
   const [cached, uncached] = [world.read(item(1)), readPastCache()];
   claim(item(1));
@@ -95,7 +95,7 @@ test("a read waits only for the claims that were open when it began, and then se
 });
 
 test("only the session's leader can end its claims, and waiting readers continue without a lease when the session expires", () => {
-  const { world, claim, readPastCache } = warm(item(1));
+  const { world, claim, readPastCache } = worldWithWarmCache(item(1));
   claim(item(1));
   const [cached, uncached] = [world.read(item(1)), readPastCache()];
   world.reads.claimsEnded(0, link + 1, { session: 1, through: 1 });
@@ -107,7 +107,7 @@ test("only the session's leader can end its claims, and waiting readers continue
 });
 
 test("nothing is claimed for skus, for too many items, on another link, or if the claim cannot be sent", () => {
-  const { world, claim, readPastCache } = warm();
+  const { world, claim, readPastCache } = worldWithWarmCache();
   claim({ kind: "sku", sku: "A-1" });
   claim(...Array.from({ length: claimLimits.itemsPerClaim + 1 }, (_, i) => item(i + 1)));
   world.reads.claim(0, link + 1, [item(1)]);

@@ -21,17 +21,17 @@ export class Claims {
   readonly #waiters = new Map<number, ClaimWaiter[]>();
   #waiting = 0;
   /** The last claim number. It is never reset, so that no number is reused in a later session. */
-  #last = 0;
+  #lastNumber = 0;
   #endedThrough = 0;
 
   /** The number for the next claim. */
   get next(): number {
-    return this.#last + 1;
+    return this.#lastNumber + 1;
   }
 
   /** The number of the newest open claim, or 0 if none is open. */
   get newest(): number {
-    return this.#last > this.#endedThrough ? this.#last : 0;
+    return this.#lastNumber > this.#endedThrough ? this.#lastNumber : 0;
   }
 
   get waiting(): number {
@@ -44,10 +44,10 @@ export class Claims {
 
   /** Records that a claim on these keys was sent, with the number `next`. */
   add(keys: readonly ClaimKey[]): void {
-    this.#last++;
+    this.#lastNumber++;
     for (const key of keys) {
       this.#keys.delete(key);
-      this.#keys.set(key, this.#last);
+      this.#keys.set(key, this.#lastNumber);
     }
   }
 
@@ -66,7 +66,7 @@ export class Claims {
   /** Ends the claims up to this number, and returns the reads that waited for them. */
   end(through: number): readonly ClaimWaiter[] {
     const resumed: ClaimWaiter[] = [];
-    while (this.#endedThrough < Math.min(through, this.#last)) {
+    while (this.#endedThrough < Math.min(through, this.#lastNumber)) {
       const claim = ++this.#endedThrough;
       for (const waiter of this.#waiters.get(claim) ?? []) resumed.push(waiter);
       this.#waiters.delete(claim);
@@ -81,6 +81,6 @@ export class Claims {
 
   /** Ends all claims, and returns all waiting reads. */
   clear(): readonly ClaimWaiter[] {
-    return this.end(this.#last);
+    return this.end(this.#lastNumber);
   }
 }

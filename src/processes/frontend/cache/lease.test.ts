@@ -16,7 +16,7 @@ function grantOf(request: number, session: number, remainingMs: number = leaseMs
 }
 
 /** Creates a lease with a known leader, and sends the given number of requests at time 0. */
-function requested(requests = 1): Lease {
+function requestedLease(requests = 1): Lease {
   const lease = new Lease();
   lease.leaderChanged({ link, term: 1 });
   for (let i = 0; i < requests; i++) assert.ok(lease.request(i * cacheLimits.newSessionEveryMs));
@@ -25,7 +25,7 @@ function requested(requests = 1): Lease {
 
 /** A lease that was requested at 0 and granted at once, as session 3. */
 function held(): Lease {
-  const lease = requested();
+  const lease = requestedLease();
   assert.deepEqual(lease.granted(0, link, grantOf(1, 3)), [{ kind: "began", session: 3, start: 5 }]);
   return lease;
 }
@@ -35,16 +35,16 @@ const ended = (notifyLeader: boolean) => [{ kind: "ended", session: 3, link, not
 describe("a lease", () => {
   test("is not requested while there is no leader, and not held before it is granted", () => {
     assert.equal(new Lease().request(0), undefined);
-    const lease = requested();
+    const lease = requestedLease();
     assert.deepEqual([lease.holds(0), lease.session], [false, undefined]);
   });
 
   test("counts from when its request was sent, not from when the grant came", () => {
-    const lease = requested(2);
+    const lease = requestedLease(2);
     const sentMs = cacheLimits.newSessionEveryMs;
     lease.granted(sentMs + 90, link, grantOf(2, 3, 200));
     assert.deepEqual([lease.holds(sentMs + 199.999), lease.holds(sentMs + 200)], [true, false]);
-    const late = requested();
+    const late = requestedLease();
     assert.deepEqual(late.granted(leaseMs, link, grantOf(1, 3)), []);
     assert.equal(late.session, undefined);
   });
@@ -79,7 +79,7 @@ describe("a lease", () => {
     assert.deepEqual(lease.granted(160, link + 1, grantOf(4, 9)), []);
     assert.deepEqual(lease.granted(160, link, grantOf(4, 9, leaseMs, 0)), []);
     assert.equal(lease.session, 3);
-    const forgetful = requested(cacheLimits.requestsRemembered + 1);
+    const forgetful = requestedLease(cacheLimits.requestsRemembered + 1);
     assert.deepEqual(forgetful.granted(0, link, grantOf(1, 3, 1e6)), []);
   });
 

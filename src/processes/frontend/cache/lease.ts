@@ -8,8 +8,8 @@
  * So a delay on the way shortens the lease and never extends it.
  *
  * Expiry is final. Once the clock reaches `#untilMs`, the session is over for good, even
- * if the leader has renewed it and the grant is waiting in a socket. So nobody has to prove that nothing
- * happened in between.
+ * if the leader has renewed it and the grant is waiting in a socket. This avoids having to prove that
+ * the cache missed no change during the gap.
  */
 
 import { cacheLimits } from "../../../api/http/request/limits.ts";
@@ -47,15 +47,15 @@ interface SentRequest {
   readonly session: number;
 }
 
-const none: readonly LeaseChange[] = [];
-const never = Number.NEGATIVE_INFINITY;
+const noChanges: readonly LeaseChange[] = [];
+const distantPastMs = Number.NEGATIVE_INFINITY;
 
 export class Lease {
   #leader: LeaseLeader | undefined;
   #held: HeldLease | undefined;
   /** The lease is valid while the clock is below this. */
-  #untilMs = never;
-  #nextRequestMs = never;
+  #untilMs = distantPastMs;
+  #nextRequestMs = distantPastMs;
   #lastRequest = 0;
   /** The newest request that was granted. Grants for older requests are ignored. */
   #lastGranted = 0;
@@ -85,19 +85,19 @@ export class Lease {
 
   /** Records that the leader has changed or is unknown. Losing the connection to the leader counts as a change. */
   leaderChanged(leader: LeaseLeader | undefined): readonly LeaseChange[] {
-    if (leader?.link === this.#leader?.link && leader?.term === this.#leader?.term) return none;
+    if (leader?.link === this.#leader?.link && leader?.term === this.#leader?.term) return noChanges;
     if (leader?.link !== this.#leader?.link) this.#sent.clear();
     this.#leader = leader;
-    this.#nextRequestMs = never;
+    this.#nextRequestMs = distantPastMs;
     const held = this.#held;
     // A grant may report a new term before the leadership notice does.
-    if (held === undefined || (held.link === leader?.link && held.term >= leader.term)) return none;
+    if (held === undefined || (held.link === leader?.link && held.term >= leader.term)) return noChanges;
     return this.#end(true);
   }
 
   /** Ends the session if it has expired. To be called with a fresh clock reading before any other step. */
   expire(nowMs: number): readonly LeaseChange[] {
-    return this.#held === undefined || nowMs < this.#untilMs ? none : this.#end(true);
+    return this.#held === undefined || nowMs < this.#untilMs ? noChanges : this.#end(true);
   }
 
   /**
@@ -107,7 +107,7 @@ export class Lease {
     const leader = this.#leader;
     if (leader === undefined || this.#stopped || nowMs < this.#nextRequestMs) return undefined;
     const held = this.#held;
-    assert(held === undefined || nowMs < this.#untilMs, "a lapsed lease is not renewed");
+    assert(held === undefined || nowMs < this.#untilMs, "an expired lease must not be renewed");
     this.#nextRequestMs =
       nowMs + (held === undefined ? cacheLimits.newSessionEveryMs : leaseTimes.renewEveryMs);
     const request = ++this.#lastRequest;
@@ -143,10 +143,10 @@ export class Lease {
 
   /** Handles the leader's recall of a session, which always gets a reply. No lease is requested for a while afterwards. */
   recalled(nowMs: number, link: number, session: number): readonly LeaseChange[] {
-    if (link !== this.#leader?.link) return none;
+    if (link !== this.#leader?.link) return noChanges;
     // A grant that is still in flight would begin the session that is being ended.
     this.#lastGranted = this.#lastRequest;
-    const changes = this.#held?.session === session ? this.#end(false) : none;
+    const changes = this.#held?.session === session ? this.#end(false) : noChanges;
     this.#nextRequestMs = nowMs + leaseTimes.leaseMs;
     return changes;
   }
@@ -160,16 +160,16 @@ export class Lease {
   /** Ends the session, and ignores the grants that are on their way. */
   release(): readonly LeaseChange[] {
     this.#lastGranted = this.#lastRequest;
-    return this.#held === undefined ? none : this.#end(true);
+    return this.#held === undefined ? noChanges : this.#end(true);
   }
 
   #end(notifyLeader: boolean): readonly LeaseChange[] {
     const held = this.#held;
-    assert(held !== undefined, "a session that ends was held");
+    assert(held !== undefined, "cannot end a lease session while none is held");
     this.#held = undefined;
-    this.#untilMs = never;
+    this.#untilMs = distantPastMs;
     // A new lease is requested at once.
-    this.#nextRequestMs = never;
+    this.#nextRequestMs = distantPastMs;
     return [{ kind: "ended", session: held.session, link: held.link, notifyLeader }];
   }
 }

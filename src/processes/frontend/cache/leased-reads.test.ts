@@ -10,17 +10,17 @@ import { cacheLimits } from "../../../api/http/request/limits.ts";
 import { itemId } from "../../../lib/units.ts";
 import type { InvalidationScope } from "../../../protocol/lease.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
-import { often, step } from "../testing/steps.test-support.ts";
+import { step, weighted } from "../testing/steps.test-support.ts";
 import { ids, LeaseWorld, type Read } from "./leased-reads.test-support.ts";
 
 const item = (id: number): CacheableRead => ({ kind: "id", id });
-const touching = (...touched: readonly number[]): InvalidationScope => ({
+const scopeOf = (...touched: readonly number[]): InvalidationScope => ({
   kind: "items",
   items: touched.map(itemId),
 });
 
 /** A world in which the lease is held and item 1 is cached. */
-function warm(): LeaseWorld {
+function worldWithWarmCache(): LeaseWorld {
   const world = new LeaseWorld(8);
   world.tick();
   world.deliver(false);
@@ -35,8 +35,8 @@ const answers = (...reads: readonly (Read | undefined)[]) => reads.map((read) =>
 
 describe("a read under a lease", () => {
   test("of an item that is being changed waits for the leader's push, like all other reads of it", () => {
-    const world = warm();
-    world.append(touching(1), [1]);
+    const world = worldWithWarmCache();
+    world.append(scopeOf(1), [1]);
     world.deliver(true);
     const waiting = [world.read(item(1)), world.read({ kind: "name", name: "ITEM1" })];
     assert.deepEqual([world.pending, ...answers(...waiting)], [0, "no", "no"]);
@@ -47,8 +47,8 @@ describe("a read under a lease", () => {
   });
 
   test("of an item that turns out to be unchanged is sent to a catalog, once for all readers", () => {
-    const world = warm();
-    world.append(touching(1), []);
+    const world = worldWithWarmCache();
+    world.append(scopeOf(1), []);
     world.deliver(true);
     const waiting = [world.read(item(1)), world.read(item(1))];
     world.deliver(false);
@@ -60,8 +60,8 @@ describe("a read under a lease", () => {
   });
 
   test("waits for a push only for a limited time", () => {
-    const world = warm();
-    world.append(touching(1), [1]);
+    const world = worldWithWarmCache();
+    world.append(scopeOf(1), [1]);
     world.deliver(true);
     world.read(item(1));
     world.pass(cacheLimits.pushTimeoutMs - 1);
@@ -73,8 +73,8 @@ describe("a read under a lease", () => {
   });
 
   test("that waits when the lease ends continues as a read without a lease", () => {
-    const world = warm();
-    world.append(touching(1), [1]);
+    const world = worldWithWarmCache();
+    world.append(scopeOf(1), [1]);
     world.deliver(true);
     const read = world.read(item(1));
     world.pass(leaseTimes.leaseMs);
@@ -85,7 +85,7 @@ describe("a read under a lease", () => {
 
   test("that bypasses the cache falls back to an unleased read only if the lease ends before the answer", () => {
     for (const isLost of [true, false]) {
-      const world = warm();
+      const world = worldWithWarmCache();
       const unknown = world.read({ kind: "name", name: "nothing" });
       const called: string[] = [];
       const answered = world.reads.whileHeld<[string]>(
@@ -104,22 +104,22 @@ describe("a read under a lease", () => {
   });
 
   test("fails if its request fails", () => {
-    const world = warm();
+    const world = worldWithWarmCache();
     const read = world.read(item(2));
     world.answer(0, 0, true);
     assert.equal(read?.answered, "failed");
   });
 
   test("that began before an invalidation accepts an answer that is too old for the cache", () => {
-    const world = warm();
-    world.append(touching(2), [2]);
+    const world = worldWithWarmCache();
+    world.append(scopeOf(2), [2]);
     world.deliver(true);
     world.deliver(false);
     world.commit();
     world.deliver(true);
     world.read(item(2));
     world.answer(0, 0, false);
-    world.append(touching(3), [3]);
+    world.append(scopeOf(3), [3]);
     const early = world.read(item(3));
     world.deliver(true);
     world.answer(0, 0, false);
@@ -128,37 +128,37 @@ describe("a read under a lease", () => {
   });
 });
 
-const some = fc.subarray(ids);
+const someIds = fc.subarray(ids);
 const cacheable = fc.oneof(
   fc.constantFrom(...ids).map(item),
   fc.constantFrom(...ids).map((id): CacheableRead => ({ kind: "name", name: `Item${id}` })),
   fc.constant<CacheableRead>({ kind: "page", topic: undefined }),
   fc.constant<CacheableRead>({ kind: "name", name: "nothing" }),
 );
-const happening = fc.oneof(
-  often(8, step("deliver", { toHolder: fc.boolean() })),
-  often(3, step("pass", { ms: fc.nat(60) })),
-  often(4, step("tick")),
-  often(
+const randomEvent = fc.oneof(
+  weighted(8, step("deliver", { toHolder: fc.boolean() })),
+  weighted(3, step("pass", { ms: fc.nat(60) })),
+  weighted(4, step("tick")),
+  weighted(
     4,
     step("append", {
       scope: fc.constantFrom("items", "items", "items", "lists", "all"),
-      touched: some,
-      changed: some,
+      touched: someIds,
+      changed: someIds,
     }),
   ),
-  often(5, step("commit")),
-  often(8, step("read", { cacheable })),
-  often(6, step("answer", { pick: fc.nat(5), behind: fc.nat(2), fails: fc.nat(19).map((n) => n === 0) })),
-  often(1, step("lead", { anew: fc.boolean(), lost: fc.nat(2) })),
-  often(1, step("recall")),
+  weighted(5, step("commit")),
+  weighted(8, step("read", { cacheable })),
+  weighted(6, step("answer", { pick: fc.nat(5), behind: fc.nat(2), fails: fc.nat(19).map((n) => n === 0) })),
+  weighted(1, step("lead", { anew: fc.boolean(), lost: fc.nat(2) })),
+  weighted(1, step("recall")),
 );
 
 test("for any event sequence, a read sees every write acknowledged before it began, and no uncommitted write", () => {
   let shown = 0;
   fc.assert(
     fc.property(
-      fc.array(happening, { maxLength: 300, size: "max" }),
+      fc.array(randomEvent, { maxLength: 300, size: "max" }),
       fc.integer({ min: 1, max: 6 }),
       (course, bound) => {
         const world = new LeaseWorld(bound);

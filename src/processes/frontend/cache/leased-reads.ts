@@ -39,7 +39,14 @@ import type {
 import { claimLimits } from "../../../protocol/lease.ts";
 import { Claims, type ClaimWaiter } from "./claims.ts";
 import { Lease, type LeaseChange, type LeaseLeader } from "./lease.ts";
-import { type CacheKey, pageKey, ReplyCache, type Slot, type UrlsOf, usesOthers } from "./reply-cache.ts";
+import {
+  type CacheKey,
+  type CacheSlot,
+  pageKey,
+  ReplyCache,
+  type UrlsOf,
+  usesOtherItems,
+} from "./reply-cache.ts";
 import { type SharedRequest, WaitingReads } from "./waiting-reads.ts";
 
 /** A request to a catalog, or any replica, for a value at or after `minPosition`. */
@@ -49,7 +56,7 @@ export interface CacheFill extends SharedRequest {
 }
 
 /** Who sent a value: an order replica (the leader by a push, or any on request), or a catalog. */
-export type Source = "order" | "catalog";
+export type ValueSource = "order" | "catalog";
 
 export interface LeasedReadsHost<Reader> {
   sendRequest(link: number, request: LeaseRequest): void;
@@ -59,7 +66,8 @@ export interface LeasedReadsHost<Reader> {
   sendClaim(link: number, claim: Claim): boolean;
   /** Sends a request. `completeFill` must then be called exactly once. */
   request(fill: CacheFill): void;
-  show(reader: Reader, content: ItemReadResult, source: Source): void;
+  /** Answers a read that had to wait. */
+  show(reader: Reader, content: ItemReadResult, source: ValueSource): void;
   /** Fails a read that got no answer by its deadline. */
   fail(reader: Reader): void;
   /** Called if the lease ended while the reader waited. The read must be repeated without a lease. */
@@ -87,14 +95,14 @@ interface PendingRead<Reader> {
 }
 
 /** The key for readers of an item that is not known to exist. No topic begins with this character. */
-function unknownItem(cacheable: CacheableRead): CacheKey {
+function unknownItemKey(cacheable: CacheableRead): CacheKey {
   return `\0${cacheable.kind === "id" ? cacheable.id : cacheable.kind === "name" ? cacheable.name : ""}`;
 }
 
 export class LeasedReads<Reply, Reader> implements HeldLease {
   readonly #host: LeasedReadsHost<Reader>;
   /** When a reader last asked for the lease, and whether that was too long before the last tick. */
-  #usedMs = Number.POSITIVE_INFINITY;
+  #lastUsedMs = Number.POSITIVE_INFINITY;
   #isUnused = false;
   readonly #lease = new Lease();
   /** The cached replies. A slot may answer a read only if `holds` is true and `isClaimed` is false. */
@@ -102,7 +110,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   readonly #waiting = new WaitingReads<PendingRead<Reader>>();
   readonly #claims = new Claims();
   /** Callbacks of reads that bypass the cache. There are no more than reads in flight. */
-  readonly #bypassing = new Set<() => void>();
+  readonly #bypassingReads = new Set<() => void>();
 
   constructor({ entries, urlsOf }: LeasedReadsOptions, host: LeasedReadsHost<Reader>) {
     this.#host = host;
@@ -122,18 +130,18 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
 
   /** Returns `holds(nowMs)`, and records that a reader used the lease. The lease is renewed only while there are readers. */
   use(nowMs: number): boolean {
-    this.#usedMs = nowMs;
+    this.#lastUsedMs = nowMs;
     // The request for a lease leaves ahead of this reader's barrier, so that the grant arrives in time for it.
     if (this.#isUnused) this.tick(nowMs);
     return this.holds(nowMs);
   }
 
-  get isWanted(): boolean {
+  get isInUse(): boolean {
     return !this.#isUnused;
   }
 
   /** Whether an open claim includes an item of this filled slot. */
-  isClaimed(slot: Slot<Reply>): boolean {
+  isClaimed(slot: CacheSlot<Reply>): boolean {
     const { newest } = this.#claims;
     if (newest === 0 || slot.unclaimedAt === newest) return false;
     if (this.#claims.includesAny(slot.content?.rows ?? [])) return true;
@@ -149,7 +157,12 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
    * The caller has checked `holds(nowMs)`. Returns the slot if it is filled and unclaimed. Otherwise the reader waits, and
    * exactly one of the host's `show`, `fail` and `leaseLost` will be called for it.
    */
-  read(cacheable: CacheableRead, reader: Reader, deadlineMs: number, nowMs: number): Slot<Reply> | undefined {
+  read(
+    cacheable: CacheableRead,
+    reader: Reader,
+    deadlineMs: number,
+    nowMs: number,
+  ): CacheSlot<Reply> | undefined {
     const key = this.cache.keyOf(cacheable);
     const slot = key === undefined ? undefined : this.cache.find(key);
     if (slot !== undefined && !this.isClaimed(slot)) {
@@ -191,8 +204,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     const waiter = { reader: read, minPosition: this.cache.minPositionOf(key), acknowledged, deadlineMs };
     const expectsPush = key !== undefined && this.cache.expectsPush(key);
     const pushDeadlineMs = expectsPush ? nowMs + cacheLimits.pushTimeoutMs : undefined;
-    const request = this.#waiting.add(key ?? unknownItem(cacheable), cacheable, waiter, pushDeadlineMs);
-    if (request !== undefined) this.#ask(request);
+    const request = this.#waiting.add(key ?? unknownItemKey(cacheable), cacheable, waiter, pushDeadlineMs);
+    if (request !== undefined) this.#requestFill(request);
   }
 
   whenCurrent(nowMs: number, current: (at: Position) => void, leaseLost: () => void): void {
@@ -205,19 +218,24 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     answered: (...answer: Answer) => void,
     leaseLost: () => void,
   ): (...answer: Answer) => void {
-    const handBack = (): void => leaseLost();
-    this.#bypassing.add(handBack);
+    const onLeaseLost = (): void => leaseLost();
+    this.#bypassingReads.add(onLeaseLost);
     return (...answer) => {
-      if (this.#bypassing.delete(handBack)) answered(...answer);
+      if (this.#bypassingReads.delete(onLeaseLost)) answered(...answer);
     };
   }
 
-  #ask(request: SharedRequest): void {
+  #requestFill(request: SharedRequest): void {
     this.#host.request({ ...request, session: this.cache.session });
   }
 
   /** Handles the result of a cache fill. `content` is undefined if the deadline passed or the answer could not be decoded. */
-  completeFill(nowMs: number, fill: CacheFill, content: ItemReadResult | undefined, source: Source): void {
+  completeFill(
+    nowMs: number,
+    fill: CacheFill,
+    content: ItemReadResult | undefined,
+    source: ValueSource,
+  ): void {
     const { cacheable, session } = fill;
     if (content !== undefined) {
       const key = cacheable.kind === "page" ? pageKey(cacheable) : content.rows[0]?.id;
@@ -225,21 +243,27 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     }
     // The readers of an ended session were returned through `leaseLost`, so nobody waits for this answer.
     if (session !== this.cache.session) return;
-    if (content !== undefined) this.#show(nowMs, fill.key, content, source);
+    if (content !== undefined) this.#answerWaitingReads(nowMs, fill.key, content, source);
     const { failed, request } = this.#waiting.settle(fill, nowMs, content !== undefined);
     for (const { reader } of failed) this.#host.fail(reader);
-    if (request !== undefined) this.#ask(request);
+    if (request !== undefined) this.#requestFill(request);
   }
 
-  #show(nowMs: number, key: SharedRequest["key"], content: ItemReadResult, source: Source): void {
-    for (const read of this.#waiting.release(key, content.position, content.rows.some(usesOthers))) {
-      if (read.claim === 0 || this.#isBeyondClaims(content)) this.#host.show(read.reader, content, source);
+  #answerWaitingReads(
+    nowMs: number,
+    key: SharedRequest["key"],
+    content: ItemReadResult,
+    source: ValueSource,
+  ): void {
+    for (const read of this.#waiting.release(key, content.position, content.rows.some(usesOtherItems))) {
+      if (read.claim === 0 || this.#isUnaffectedByClaims(content))
+        this.#host.show(read.reader, content, source);
       else this.#readAfterClaims(nowMs, read);
     }
   }
 
   /** Whether this item is unaffected by all entries that claims cover, including entries whose invalidations are still in flight. */
-  #isBeyondClaims({ position, rows }: ItemReadResult): boolean {
+  #isUnaffectedByClaims({ position, rows }: ItemReadResult): boolean {
     const [row] = rows;
     if (row === undefined || this.#claims.includesAny(rows)) return false;
     return this.cache.isUnchanged(position, [row.id], false);
@@ -296,27 +320,28 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     this.#applyChanges(this.#lease.expire(nowMs));
     if (this.#lease.sessionOf(link) === undefined) return;
     // Skip items that use other items: their availability depends on those items, and a pushed row does not include it.
-    const rows = pushed.filter((row) => !usesOthers(row));
+    const rows = pushed.filter((row) => !usesOtherItems(row));
     this.cache.changed(at, rows);
     if (this.#waiting.size === 0) return;
-    for (const row of rows) this.#show(nowMs, row.id, { position: at, rows: [row], more: false }, "order");
-    for (const request of this.#waiting.pushedThrough(at)) this.#ask(request);
+    for (const row of rows)
+      this.#answerWaitingReads(nowMs, row.id, { position: at, rows: [row], more: false }, "order");
+    for (const request of this.#waiting.pushedThrough(at)) this.#requestFill(request);
   }
 
   /** Call this every few milliseconds. */
   tick(nowMs: number): void {
     this.#applyChanges(this.#lease.expire(nowMs));
-    for (const request of this.#waiting.overdue(nowMs)) this.#ask(request);
-    this.#isUnused = nowMs - this.#usedMs > cacheLimits.unusedMs;
+    for (const request of this.#waiting.overdue(nowMs)) this.#requestFill(request);
+    this.#isUnused = nowMs - this.#lastUsedMs > cacheLimits.unusedMs;
     if (this.#isUnused) this.#applyChanges(this.#lease.release());
-    const due = this.isWanted ? this.#lease.request(nowMs) : undefined;
+    const due = this.isInUse ? this.#lease.request(nowMs) : undefined;
     if (due !== undefined) this.#host.sendRequest(due.link, due.request);
   }
 
   /** How long the next call of `tick` may be delayed. */
   restMs(nowMs: number): number {
     if (this.waiting > 0) return 0;
-    return this.isWanted ? Math.max(0, this.#lease.nextRequestMs - nowMs) : Number.POSITIVE_INFINITY;
+    return this.isInUse ? Math.max(0, this.#lease.nextRequestMs - nowMs) : Number.POSITIVE_INFINITY;
   }
 
   /** Gives up the lease for good. */
@@ -337,9 +362,9 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       this.#host.sessionEnded(change.session);
       for (const { reader } of reads) this.#host.leaseLost(reader);
       for (const waiter of afterClaims) waiter.leaseLost();
-      const bypassing = [...this.#bypassing];
-      this.#bypassing.clear();
-      for (const handBack of bypassing) handBack();
+      const bypassing = [...this.#bypassingReads];
+      this.#bypassingReads.clear();
+      for (const onLeaseLost of bypassing) onLeaseLost();
     }
   }
 }

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import type { ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import { itemId, type Position, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { often, step } from "../testing/steps.test-support.ts";
+import { step, weighted } from "../testing/steps.test-support.ts";
 import { type CacheKey, ReplyCache } from "./reply-cache.ts";
 
 function rowOf(id: number, changed: number, topic?: string): ItemRow {
@@ -24,7 +24,7 @@ function content(at: number, ...rows: readonly ItemRow[]): ItemReadResult {
   return { position: position(at), rows, more: false };
 }
 
-function opened(entries = 10, start = 10, bytes = Number.POSITIVE_INFINITY): ReplyCache<string> {
+function createCache(entries = 10, start = 10, bytes = Number.POSITIVE_INFINITY): ReplyCache<string> {
   const cache = new ReplyCache<string>({ entries, bytes }, (key) => [`/${key}`, `/api/${key}`]);
   cache.begin(position(start));
   return cache;
@@ -41,7 +41,7 @@ function fill(cache: ReplyCache<string>, key: CacheKey, what: ItemReadResult): b
 
 describe("the cache", () => {
   test("finds an item it has seen by its id and by any spelling, even after it was dropped", () => {
-    const cache = opened();
+    const cache = createCache();
     assert.equal(cache.keyOf({ kind: "name", name: "ITEM1" }), undefined);
     assert.equal(cache.keyOf({ kind: "id", id: 1 }), undefined);
     fill(cache, 1, content(10, rowOf(1, 3)));
@@ -52,7 +52,7 @@ describe("the cache", () => {
   });
 
   test("accepts an item that was added in this session only from a state that includes the addition", () => {
-    const cache = opened();
+    const cache = createCache();
     cache.invalidate(position(12), lists());
     fill(cache, 5, content(14, rowOf(5, 12)));
     assert.equal(cache.minPositionOf(5), 12);
@@ -61,7 +61,7 @@ describe("the cache", () => {
   });
 
   test("finds a slot by its exact URLs, until it is dropped", () => {
-    const cache = opened(1);
+    const cache = createCache(1);
     fill(cache, 1, content(10, rowOf(1, 3)));
     assert.equal(cache.byUrl("/1"), cache.find(1));
     assert.equal(cache.byUrl("/api/1"), cache.find(1));
@@ -73,7 +73,7 @@ describe("the cache", () => {
   });
 
   test("drops changed items, every page that contains one, and their prepared replies", () => {
-    const cache = opened();
+    const cache = createCache();
     for (const id of [1, 2]) fill(cache, id, content(10, rowOf(id, 3)));
     fill(cache, "", content(10, rowOf(1, 3), rowOf(2, 3)));
     fill(cache, "ds", content(10, rowOf(2, 3)));
@@ -91,7 +91,7 @@ describe("the cache", () => {
   });
 
   test("accepts an item only from a state that includes the session's start and its last invalidation", () => {
-    const cache = opened();
+    const cache = createCache();
     assert.equal(fill(cache, 1, content(9, rowOf(1, 3))), false);
     assert.equal(fill(cache, 1, content(10, rowOf(1, 3))), true);
     assert.equal(cache.find(1)?.content?.rows[0]?.quantity, 3);
@@ -102,7 +102,7 @@ describe("the cache", () => {
   });
 
   test("accepts a page only from a state that includes the last invalidations of its items and of lists", () => {
-    const cache = opened();
+    const cache = createCache();
     cache.invalidate(position(12), items(2));
     assert.equal(fill(cache, "", content(11, rowOf(1, 3), rowOf(2, 3))), false);
     assert.equal(fill(cache, "", content(11, rowOf(1, 3))), true);
@@ -115,7 +115,7 @@ describe("the cache", () => {
   });
 
   test("drops everything, and accepts nothing older, if anything may have changed", () => {
-    const cache = opened();
+    const cache = createCache();
     fill(cache, 1, content(10, rowOf(1, 3)));
     fill(cache, "", content(10, rowOf(1, 3)));
     cache.invalidate(position(15), all);
@@ -126,7 +126,7 @@ describe("the cache", () => {
   });
 
   test("never stores a missing item, an empty page, or a value that was requested in an earlier session", () => {
-    const cache = opened();
+    const cache = createCache();
     const { session } = cache;
     for (const key of [1, "ds"]) assert.equal(fill(cache, key, content(20)), false);
     cache.clear();
@@ -135,7 +135,7 @@ describe("the cache", () => {
   });
 
   test("is refilled by a push only for slots that are in use, and only with newer values", () => {
-    const cache = opened();
+    const cache = createCache();
     fill(cache, 1, content(10, rowOf(1, 3)));
     cache.invalidate(position(12), items(1, 2));
     cache.invalidate(position(13), items(1));
@@ -150,14 +150,14 @@ describe("the cache", () => {
   });
 
   test("keeps the newer value if answers arrive in another order", () => {
-    const cache = opened();
+    const cache = createCache();
     fill(cache, 1, content(20, rowOf(1, 3)));
     assert.equal(fill(cache, 1, content(12, rowOf(1, 3))), true);
     assert.equal(cache.find(1)?.content?.position, 20);
   });
 
   test("drops the least recently used slot to make room, and counts it if it held a reply", () => {
-    const cache = opened(2);
+    const cache = createCache(2);
     fill(cache, 1, content(10, rowOf(1, 3)));
     fill(cache, 2, content(10, rowOf(2, 3)));
     const one = cache.find(1);
@@ -175,7 +175,7 @@ describe("the cache", () => {
   });
 
   test("evicts enough slots to stay within its byte limit, even when a pushed row has grown", () => {
-    const cache = opened(100, 10, 10_000);
+    const cache = createCache(100, 10, 10_000);
     for (let id = 1; id <= 20; id++) fill(cache, id, content(10, rowOf(id, 3)));
     const before = cache.entries;
     assert.ok(before > 3 && before < 20 && cache.bytes <= 10_000);
@@ -187,7 +187,7 @@ describe("the cache", () => {
   });
 
   test("evicts an item under all its URLs on request, and caches it again at the next read", () => {
-    const cache = opened();
+    const cache = createCache();
     assert.equal(cache.forget({ kind: "id", id: 1 }), false);
     fill(cache, 1, content(10, rowOf(1, 3)));
     const url = cache.find(1)?.urls[0] ?? "";
@@ -206,16 +206,16 @@ test("for any event sequence, the cache holds no invalidated value and stays wit
   const some = fc.subarray(ids, { minLength: 1 });
   const key = fc.constantFrom<CacheKey>(...ids, "", "even", "odd");
   const happening = fc.oneof(
-    often(4, step("entry", { touched: some, changed: some })),
-    often(1, step("lists", { touched: some })),
-    often(1, step("all")),
-    often(4, step("push")),
-    often(6, step("fill", { key, back: fc.nat(3), early: fc.nat(9) })),
-    often(1, step("session")),
+    weighted(4, step("entry", { touched: some, changed: some })),
+    weighted(1, step("lists", { touched: some })),
+    weighted(1, step("all")),
+    weighted(4, step("push")),
+    weighted(6, step("fill", { key, back: fc.nat(3), early: fc.nat(9) })),
+    weighted(1, step("session")),
   );
   fc.assert(
     fc.property(fc.array(happening, { maxLength: 80 }), fc.integer({ min: 1, max: 6 }), (course, bound) => {
-      const cache = opened(bound, 0);
+      const cache = createCache(bound, 0);
       /** Records the positions at which each item was changed, and what each entry changed. */
       const history = new Map(ids.map((id) => [id, [0]]));
       const log: { readonly at: number; readonly changed: readonly number[] }[] = [];

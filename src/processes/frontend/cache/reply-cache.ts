@@ -31,21 +31,21 @@ import { contentBytes, slotBytes } from "./reply-size.ts";
 export type CacheKey = number | string;
 
 /** The prefix of the key of a product's page. No topic begins with this character. */
-export const productMark = "\x01";
+export const productPagePrefix = "\x01";
 
 /** The prefix of the key and of the URLs of a page without hidden items. No topic or URL begins with this character. */
-export const publicMark = "\x02";
+export const publicPagePrefix = "\x02";
 
 /** The cache key of a page. The page of all items has the empty key, which is not a valid topic. */
 export const pageKey = ({ topic = "", product, isPublic }: CacheablePage): string =>
-  (isPublic ? publicMark : "") + (product === undefined ? topic : productMark + product);
+  (isPublic ? publicPagePrefix : "") + (product === undefined ? topic : productPagePrefix + product);
 
-export interface Slot<Reply> extends LruNode<Slot<Reply>> {
+export interface CacheSlot<Reply> extends LruNode<CacheSlot<Reply>> {
   readonly key: CacheKey;
   /** The name that the slot's item, if any, had when the URLs were made. */
   name: string;
   /** Whether the item used the stock of other items when it was last read. Pushes do not fill such a slot. */
-  usesOthers: boolean;
+  usesOtherItems: boolean;
   /** The cached rows; undefined after an invalidation. Only the cache writes this field. */
   content: ItemReadResult | undefined;
   /** The complete reply for this `content`, made by the code that sends it. The cache only drops it. */
@@ -87,7 +87,7 @@ export interface CacheObserver {
 
 const positionZero = position(0);
 
-export const usesOthers = ({ links }: ItemRow): boolean => links?.uses !== undefined;
+export const usesOtherItems = ({ links }: ItemRow): boolean => links?.uses !== undefined;
 
 /** Returns the items whose changes invalidate this content, except the item that the key names. */
 function dependenciesOf(key: CacheKey, { rows }: ItemReadResult): readonly ItemId[] {
@@ -100,13 +100,13 @@ export class ReplyCache<Reply> {
   observer: CacheObserver | undefined;
   readonly #capacity: Capacity;
   readonly #urlsOf: UrlsOf;
-  readonly #slots = new Map<CacheKey, Slot<Reply>>();
-  readonly #slotsByUrl = new Map<string, Slot<Reply>>();
-  readonly #lru = new LruList<Slot<Reply>>();
-  readonly #filledItems = new Set<Slot<Reply>>();
-  readonly #filledPages = new Set<Slot<Reply>>();
+  readonly #slots = new Map<CacheKey, CacheSlot<Reply>>();
+  readonly #slotsByUrl = new Map<string, CacheSlot<Reply>>();
+  readonly #lru = new LruList<CacheSlot<Reply>>();
+  readonly #filledItems = new Set<CacheSlot<Reply>>();
+  readonly #filledPages = new Set<CacheSlot<Reply>>();
   /** The filled slots that depend on an item: pages that contain it, and items that use its stock. */
-  readonly #dependents = new Map<ItemId, Set<Slot<Reply>>>();
+  readonly #dependents = new Map<ItemId, Set<CacheSlot<Reply>>>();
   /**
    * The ids of existing items, by the folded name that they had when they were last seen. This survives sessions, and
    * is bounded by the number of items that a market may have. An item may have been renamed since, so whoever asks by
@@ -192,7 +192,7 @@ export class ReplyCache<Reply> {
       for (const slot of [...this.#filledItems, ...this.#filledPages]) this.#empty(slot);
       return;
     }
-    const dropped = this.#observedList();
+    const dropped = this.#listForObserver();
     for (const item of scope.items) {
       this.#invalidated.set(item, at);
       const slot = this.#slots.get(item);
@@ -208,17 +208,17 @@ export class ReplyCache<Reply> {
   }
 
   /** A list in which to collect values for the observer, if that is active. */
-  #observedList(): CachedValue[] | undefined {
+  #listForObserver(): CachedValue[] | undefined {
     return this.observer?.isActive ? [] : undefined;
   }
 
   /** The slot for this exact URL, whether it is filled or not. */
-  byUrl(url: string): Slot<Reply> | undefined {
+  byUrl(url: string): CacheSlot<Reply> | undefined {
     return this.#slotsByUrl.get(url);
   }
 
   /** Marks the slot as recently used. */
-  touch(slot: Slot<Reply>): void {
+  touch(slot: CacheSlot<Reply>): void {
     this.#lru.touch(slot);
   }
 
@@ -235,7 +235,7 @@ export class ReplyCache<Reply> {
   }
 
   /** The slot, if it is filled. */
-  find(key: CacheKey): Slot<Reply> | undefined {
+  find(key: CacheKey): CacheSlot<Reply> | undefined {
     const slot = this.#slots.get(key);
     return slot?.content === undefined ? undefined : slot;
   }
@@ -258,7 +258,7 @@ export class ReplyCache<Reply> {
    * new value.
    */
   expectsPush(key: CacheKey): boolean {
-    if (typeof key !== "number" || this.#slots.get(key)?.usesOthers) return false;
+    if (typeof key !== "number" || this.#slots.get(key)?.usesOtherItems) return false;
     const invalidated = this.#invalidated.get(key);
     return invalidated !== undefined && invalidated > this.#changedThrough;
   }
@@ -267,29 +267,29 @@ export class ReplyCache<Reply> {
   fill(session: number, key: CacheKey, content: ItemReadResult): boolean {
     const [first] = content.rows;
     if (first === undefined) return false;
-    if (typeof key === "number") this.#learn(first);
+    if (typeof key === "number") this.#recordItem(first);
     if (this.isOff || session !== this.#session || !this.#isCurrent(key, content)) return false;
     let slot = this.#slots.get(key);
     // Answers may arrive in another order: keep the newer one.
     if (slot?.content !== undefined && slot.content.position >= content.position) return true;
-    slot ??= this.#open(key, content);
+    slot ??= this.#createSlot(key, content);
     this.#put(slot, content);
     this.#lru.touch(slot);
-    const evicted = this.#observedList();
-    this.#evict(evicted);
+    const evicted = this.#listForObserver();
+    this.#evictToCapacity(evicted);
     if (evicted?.length) this.observer?.evicted(evicted, content);
     return true;
   }
 
-  #learn({ id, name, changed }: ItemRow): void {
+  #recordItem({ id, name, changed }: ItemRow): void {
     const isKnown = this.#names.has(id);
-    this.#learnName(id, name);
+    this.#recordName(id, name);
     if (isKnown) return;
     // The entry that created the item did not invalidate it, because the item had no id when the entry was appended.
     if (changed > this.#minItemPosition(id)) this.#invalidated.set(id, changed);
   }
 
-  #learnName(id: ItemId, name: string): void {
+  #recordName(id: ItemId, name: string): void {
     const folded = foldName(name);
     const before = this.#names.get(id);
     if (before === folded) return;
@@ -312,7 +312,7 @@ export class ReplyCache<Reply> {
   /** The leader pushed the rows that a committed entry changed. */
   changed(at: Position, rows: readonly ItemRow[]): void {
     if (at > this.#changedThrough) this.#changedThrough = at;
-    const refilled = this.#observedList();
+    const refilled = this.#listForObserver();
     for (const row of rows) {
       const slot = this.#slots.get(row.id);
       if (slot === undefined || at < this.#minItemPosition(row.id)) continue;
@@ -322,14 +322,14 @@ export class ReplyCache<Reply> {
       refilled?.push({ key: row.id, content });
     }
     if (refilled?.length) this.observer?.refilled(at, refilled);
-    this.#evict();
+    this.#evictToCapacity();
   }
 
-  #open(key: CacheKey, content: ItemReadResult): Slot<Reply> {
-    const slot: Slot<Reply> = {
+  #createSlot(key: CacheKey, content: ItemReadResult): CacheSlot<Reply> {
+    const slot: CacheSlot<Reply> = {
       key,
       name: "",
-      usesOthers: false,
+      usesOtherItems: false,
       content: undefined,
       reply: undefined,
       unclaimedAt: 0,
@@ -343,7 +343,7 @@ export class ReplyCache<Reply> {
     return slot;
   }
 
-  #setUrls(slot: Slot<Reply>, content: ItemReadResult): void {
+  #setUrls(slot: CacheSlot<Reply>, content: ItemReadResult): void {
     for (const url of slot.urls) if (this.#slotsByUrl.get(url) === slot) this.#slotsByUrl.delete(url);
     slot.name = content.rows[0]?.name ?? "";
     this.#bytes -= slotBytes(slot.urls);
@@ -352,31 +352,31 @@ export class ReplyCache<Reply> {
     for (const url of slot.urls) this.#slotsByUrl.set(url, slot);
   }
 
-  #put(slot: Slot<Reply>, content: ItemReadResult): void {
+  #put(slot: CacheSlot<Reply>, content: ItemReadResult): void {
     this.#empty(slot);
     slot.content = content;
     slot.unclaimedAt = 0;
-    slot.usesOthers = content.rows.some(usesOthers);
-    this.#filledLike(slot).add(slot);
+    slot.usesOtherItems = content.rows.some(usesOtherItems);
+    this.#filledSetFor(slot).add(slot);
     const dependencies = dependenciesOf(slot.key, content);
     slot.contentBytes = contentBytes(content.rows, dependencies.length);
     this.#bytes += slot.contentBytes;
     for (const id of dependencies)
-      this.#dependents.set(id, (this.#dependents.get(id) ?? new Set<Slot<Reply>>()).add(slot));
+      this.#dependents.set(id, (this.#dependents.get(id) ?? new Set<CacheSlot<Reply>>()).add(slot));
     const [row] = content.rows;
     if (typeof slot.key !== "number" || row === undefined || row.name === slot.name) return;
     // The item was renamed.
-    this.#learnName(row.id, row.name);
+    this.#recordName(row.id, row.name);
     this.#setUrls(slot, content);
   }
 
-  #empty(slot: Slot<Reply>, dropped?: CachedValue[]): void {
+  #empty(slot: CacheSlot<Reply>, dropped?: CachedValue[]): void {
     const { content } = slot;
     if (content === undefined) return;
     dropped?.push({ key: slot.key, content });
     slot.content = undefined;
     slot.reply = undefined;
-    this.#filledLike(slot).delete(slot);
+    this.#filledSetFor(slot).delete(slot);
     this.#bytes -= slot.contentBytes;
     for (const id of dependenciesOf(slot.key, content)) {
       const dependents = this.#dependents.get(id);
@@ -385,7 +385,7 @@ export class ReplyCache<Reply> {
     }
   }
 
-  #filledLike({ key }: Slot<Reply>): Set<Slot<Reply>> {
+  #filledSetFor({ key }: CacheSlot<Reply>): Set<CacheSlot<Reply>> {
     return typeof key === "number" ? this.#filledItems : this.#filledPages;
   }
 
@@ -394,12 +394,12 @@ export class ReplyCache<Reply> {
     const key = this.keyOf(cacheable);
     const slot = key === undefined ? undefined : this.#slots.get(key);
     if (slot === undefined) return false;
-    const kept = slot.content !== undefined;
+    const hadReply = slot.content !== undefined;
     this.#remove(slot);
-    return kept;
+    return hadReply;
   }
 
-  #evict(evicted?: CachedValue[]): void {
+  #evictToCapacity(evicted?: CachedValue[]): void {
     const { entries, bytes } = this.#capacity;
     while (this.#slots.size > entries || this.#bytes > bytes) {
       const slot = present(this.#lru.oldest, "a slot of a cache that is too full");
@@ -409,7 +409,7 @@ export class ReplyCache<Reply> {
     }
   }
 
-  #remove(slot: Slot<Reply>): void {
+  #remove(slot: CacheSlot<Reply>): void {
     this.#empty(slot);
     this.#lru.remove(slot);
     this.#slots.delete(slot.key);

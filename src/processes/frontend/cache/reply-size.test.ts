@@ -18,19 +18,19 @@ function heapBytes(): number {
 }
 
 /** Builds a row by decoding it, as a front-end does, so that no two rows share a string. */
-function received(id: number, fields: Partial<ItemRow>): ItemRow {
+function decodedRow(id: number, fields: Partial<ItemRow>): ItemRow {
   const numbers = { priceMinor: 1_999, quantity: 1e10, volume: 12_345, supplied: 1e10, changed: position(1) };
   const body = new ByteWriter(256);
   itemsTable.row.write(body, { id: itemId(id), ...numbers, ...fields, name: `${fields.name} ${id}` });
   return itemsTable.row.read(new ByteReader(body.finish()));
 }
 
-const wide = "店".repeat(100);
+const wideText = "店".repeat(100);
 const place = (i: number) => ({ location: `shop ${i}`, isAside: false, quantity: 5, held: 0, supplied: 5 });
 
 const cases: Record<string, { readonly fields: Partial<ItemRow>; readonly rows: number }> = {
   "plain items": { fields: { name: "item" }, rows: 1 },
-  "items with long texts": { fields: { name: wide, title: wide, topic: wide }, rows: 1 },
+  "items with long texts": { fields: { name: wideText, title: wideText, topic: wideText }, rows: 1 },
   "items at many locations": { fields: { name: "item", places: [1, 2, 3, 4, 5, 6].map(place) }, rows: 1 },
   pages: { fields: { name: "item", title: "An ordinary title" }, rows: 100 },
 };
@@ -43,7 +43,7 @@ for (const [name, { fields, rows }] of Object.entries(cases))
     const cache = new ReplyCache<PreparedReply>({ entries: 1e9, bytes }, cachedUrls("stocks"));
     for (let i = 1; cache.evictions === 0; i++) {
       const key = rows === 1 ? i : `topic ${i}`;
-      const read = Array.from({ length: rows }, (_, row) => received(i * rows + row, fields));
+      const read = Array.from({ length: rows }, (_, row) => decodedRow(i * rows + row, fields));
       const content = { position: position(1), rows: read, more: false };
       cache.fill(cache.session, key, content);
       const slot = cache.find(key);

@@ -138,10 +138,10 @@ export class WaitingReads<Reader> {
     return readers;
   }
 
-  #requestWhere(holds: (shared: SharedRead<Reader>) => boolean): readonly SharedRequest[] {
+  #requestWhere(predicate: (shared: SharedRead<Reader>) => boolean): readonly SharedRequest[] {
     if (this.#awaitingPush.size === 0) return [];
     const requests: SharedRequest[] = [];
-    for (const shared of this.#awaitingPush) if (holds(shared)) requests.push(this.#request(shared));
+    for (const shared of this.#awaitingPush) if (predicate(shared)) requests.push(this.#request(shared));
     return requests;
   }
 
@@ -158,18 +158,18 @@ export class WaitingReads<Reader> {
   }
 
   #take(shared: SharedRead<Reader>, isDone: (waiter: Waiter<Reader>) => boolean): readonly Reader[] {
-    const left: Reader[] = [];
-    const stay: Waiter<Reader>[] = [];
+    const done: Reader[] = [];
+    const remaining: Waiter<Reader>[] = [];
     for (const waiter of shared.waiters) {
-      if (isDone(waiter)) left.push(waiter.reader);
-      else stay.push(waiter);
+      if (isDone(waiter)) done.push(waiter.reader);
+      else remaining.push(waiter);
     }
-    shared.waiters = stay;
-    this.#size -= left.length;
-    if (stay.length === 0) {
+    shared.waiters = remaining;
+    this.#size -= done.length;
+    if (remaining.length === 0) {
       this.#sharedReads.delete(shared.key);
       this.#awaitingPush.delete(shared);
     }
-    return left;
+    return done;
   }
 }

@@ -18,7 +18,7 @@ async function serve(t: TestContext, connections: number) {
   const handle = (url: string, peer: Peer, reply: () => void): boolean => {
     clock.ms++;
     log.push(url);
-    if (url.includes("spare")) peer.spare?.();
+    if (url.includes("protect")) peer.protectFromEviction?.();
     if (url.includes("release")) peer.release?.();
     if (!url.includes("never")) reply();
     return true;
@@ -48,9 +48,9 @@ async function serve(t: TestContext, connections: number) {
   return { ...listener, clock, log, open, ask, used };
 }
 
-test("at the limit, new connections evict silent clients and incomplete requests, but no spared or busy connection", async (t) => {
+test("at the limit, new connections evict silent clients and incomplete requests, but no protected or busy connection", async (t) => {
   const { connections, clock, log, open, ask, used } = await serve(t, 8);
-  const spared = [await used("/spare"), await used("/node/spare")];
+  const protectedSockets = [await used("/protect"), await used("/node/protect")];
   const busy = ["/never", "/node/never"].map((url) => open().end(get(url)).resume());
   await until("both requests", () => log.length === 4);
   clock.ms += 5_000;
@@ -60,28 +60,28 @@ test("at the limit, new connections evict silent clients and incomplete requests
       .write(i % 2 === 0 ? "" : "GET / HT");
   await until("all to be accepted", () => connections.evictions === 16);
   await used("/");
-  for (const socket of spared) assert.match(await ask(socket, "/"), /^HTTP\/1.1 200/);
+  for (const socket of protectedSockets) assert.match(await ask(socket, "/"), /^HTTP\/1.1 200/);
   assert.deepEqual(
     [connections.open, connections.refusals, busy.some(({ closed }) => closed)],
     [8, 0, false],
   );
 });
 
-test("a spared (protected) connection is evicted last, and only after a second without a request", async (t) => {
+test("a protected connection is evicted last, and only after a second without a request", async (t) => {
   const { clock, open, ask, used } = await serve(t, 3);
-  const [first, second, ordinary] = [await used("/spare"), await used("/spare"), await used("/")];
+  const [first, second, ordinary] = [await used("/protect"), await used("/protect"), await used("/")];
   await ask(first, "/");
   assert.match(await ask(open(), "/"), /^HTTP\/1.1 503/);
   clock.ms += 1_000;
-  for (const next of [ordinary, second, first]) await Promise.all([once(next, "close"), used("/spare")]);
+  for (const next of [ordinary, second, first]) await Promise.all([once(next, "close"), used("/protect")]);
 });
 
 for (const path of ["/direct", "/node"]) {
-  test(`a reply to ${path} closes a released connection only if many are open, and never closes a spared connection`, async (t) => {
+  test(`a reply to ${path} closes a released connection only if many are open, and never closes a protected connection`, async (t) => {
     const { open, ask, used } = await serve(t, 3);
     const buyer = open();
     assert.match(await ask(buyer, `${path}/release`), /Connection: keep-alive/);
-    assert.match(await ask(await used("/spare"), `${path}/release`), /Connection: keep-alive/);
+    assert.match(await ask(await used("/protect"), `${path}/release`), /Connection: keep-alive/);
     const [reply] = await Promise.all([ask(buyer, `${path}/release`), once(buyer, "close")]);
     assert.match(reply, /Connection: close/);
   });

@@ -15,21 +15,21 @@ export function servedConnectionsMax(openFilesMax: number | undefined): number {
 }
 
 /** A served connection's entry in the LRU lists of idle connections. */
-export interface Slot extends LruNode<Slot> {
+export interface ConnectionSlot extends LruNode<ConnectionSlot> {
   /** The accepted socket, below TLS. Undefined once the slot is freed. */
   socket: Socket | undefined;
-  /** Whether the connection is protected from early eviction. See `Peer.spare`. */
-  isSpared: boolean;
+  /** Whether the connection is protected from early eviction. See `Peer.protectFromEviction`. */
+  isProtected: boolean;
   /** The idle list that contains this slot. Undefined while a request is in progress. */
   idleIn: IdleSlots | undefined;
   idleSinceMs: number;
 }
 
-/** The maximum number of remembered addresses of spared connections. The oldest address is forgotten first. */
+/** The maximum number of remembered addresses of protected connections. The oldest address is forgotten first. */
 const knownAddressesMax = 10_000;
 
 interface IdleSlots {
-  readonly list: LruList<Slot>;
+  readonly list: LruList<ConnectionSlot>;
   count: number;
 }
 
@@ -42,16 +42,16 @@ export class ClientConnections {
   backlogSinceMs: number | undefined;
   readonly #now: () => number;
   readonly #warn: (message: string) => void;
-  /** Idle connections that are not spared, including those that have not completed a handshake or a request head. */
+  /** Idle connections that are not protected, including those that have not completed a handshake or a request head. */
   readonly #ordinary: IdleSlots = { list: new LruList(), count: 0 };
-  readonly #spared: IdleSlots = { list: new LruList(), count: 0 };
+  readonly #protected: IdleSlots = { list: new LruList(), count: 0 };
   readonly #knownAddresses = new Set<string | undefined>();
   #open = 0;
   #evictions = 0;
   #refusals = 0;
   #warnedMs = Number.NEGATIVE_INFINITY;
   /** Refused connections that wait for their 503. */
-  #refused = 0;
+  #pendingRefusals = 0;
 
   /** `warn` is called when connections are refused, but not often. */
   constructor(openFilesMax: number | undefined, now: () => number, warn: (message: string) => void) {
@@ -82,18 +82,18 @@ export class ClientConnections {
 
   /** Whether so many connections are busy that soon none could be closed for a new one. */
   get areMostBusy(): boolean {
-    return this.#open - this.#ordinary.count - this.#spared.count > this.max * httpLimits.busyShare;
+    return this.#open - this.#ordinary.count - this.#protected.count > this.max * httpLimits.busyShare;
   }
 
   /** Counts a new connection until it closes. Returns `undefined` if it is refused; the socket may then be destroyed already. */
-  add(socket: Socket): Slot | undefined {
+  add(socket: Socket): ConnectionSlot | undefined {
     if (this.#open >= this.max && !this.#evict()) {
       this.#refuse(socket);
       return undefined;
     }
-    const slot: Slot = {
+    const slot: ConnectionSlot = {
       socket,
-      isSpared: false,
+      isProtected: false,
       idleIn: undefined,
       idleSinceMs: 0,
       newer: undefined,
@@ -105,37 +105,37 @@ export class ClientConnections {
     return slot;
   }
 
-  /** Protects the connection from early eviction. See `Peer.spare`. */
-  spare(slot: Slot): void {
-    if (slot.isSpared) return;
-    slot.isSpared = true;
+  /** Protects the connection from early eviction. See `Peer.protectFromEviction`. */
+  protectFromEviction(slot: ConnectionSlot): void {
+    if (slot.isProtected) return;
+    slot.isProtected = true;
     const [known, address] = [this.#knownAddresses, slot.socket?.remoteAddress];
     known.delete(address);
     if (known.add(address).size > knownAddressesMax) known.delete(known.values().next().value);
   }
 
-  /** Whether a connection from the same address was spared. Nothing else tells clients apart before a TLS handshake. */
-  isKnown({ remoteAddress }: Socket): boolean {
+  /** Whether a connection from the same address was protected. Nothing else tells clients apart before a TLS handshake. */
+  isKnownAddress({ remoteAddress }: Socket): boolean {
     return this.#knownAddresses.has(remoteAddress);
   }
 
   /** Protects the connection from eviction until `markIdle` is called. */
-  markBusy(slot: Slot): void {
+  markBusy(slot: ConnectionSlot): void {
     if (slot.idleIn === undefined) return;
     slot.idleIn.list.remove(slot);
     slot.idleIn.count--;
     slot.idleIn = undefined;
   }
 
-  markIdle(slot: Slot): void {
+  markIdle(slot: ConnectionSlot): void {
     if (slot.socket === undefined || slot.idleIn !== undefined) return;
-    slot.idleIn = slot.isSpared ? this.#spared : this.#ordinary;
+    slot.idleIn = slot.isProtected ? this.#protected : this.#ordinary;
     slot.idleIn.list.touch(slot);
     slot.idleIn.count++;
     slot.idleSinceMs = this.#now();
   }
 
-  #free(slot: Slot): void {
+  #free(slot: ConnectionSlot): void {
     if (slot.socket === undefined) return;
     this.markBusy(slot);
     slot.socket = undefined;
@@ -148,12 +148,12 @@ export class ClientConnections {
    * could lock everybody out.
    */
   #evict(): boolean {
-    const [ordinary, spared] = [this.#ordinary.list.oldest, this.#spared.list.oldest];
-    const areMany = this.#ordinary.count > Math.ceil(this.max * httpLimits.newcomersShare);
+    const [ordinary, protectedSlot] = [this.#ordinary.list.oldest, this.#protected.list.oldest];
+    const areManyIdle = this.#ordinary.count > Math.ceil(this.max * httpLimits.newcomersShare);
     const idleBeforeMs = this.#now() - httpLimits.evictableAfterMs;
-    const slot = areMany
+    const slot = areManyIdle
       ? ordinary
-      : [ordinary, spared].find((one) => one && one.idleSinceMs <= idleBeforeMs);
+      : [ordinary, protectedSlot].find((one) => one && one.idleSinceMs <= idleBeforeMs);
     if (slot === undefined) return false;
     slot.socket?.destroy();
     this.#free(slot);
@@ -163,11 +163,11 @@ export class ClientConnections {
 
   #refuse(socket: Socket): void {
     this.#refusals++;
-    if (this.#refused < httpLimits.connectionsRefusedAtOnce) {
-      this.#refused++;
+    if (this.#pendingRefusals < httpLimits.connectionsRefusedAtOnce) {
+      this.#pendingRefusals++;
       const timer = setTimeout(() => socket.destroy(), httpLimits.refusedConnectionMs);
       socket.once("close", () => {
-        this.#refused--;
+        this.#pendingRefusals--;
         clearTimeout(timer);
       });
     } else {
@@ -177,7 +177,7 @@ export class ClientConnections {
     if (nowMs - this.#warnedMs < httpLimits.refusalWarningEveryMs) return;
     this.#warnedMs = nowMs;
     this.#warn(
-      `${this.max} connections are open, and new ones are refused. The limit follows from \`ulimit -n\` (docs/operations.md).`,
+      `${this.max} connections are open, and new ones are refused. The limit depends on the limit on open files, \`ulimit -n\`; see docs/operations.md.`,
     );
   }
 }

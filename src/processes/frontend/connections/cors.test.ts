@@ -10,7 +10,8 @@ const local = "http://localhost:5173";
 const fish = { name: "FishCo", quantity: 1 };
 
 /** The headers that the Fetch standard lets every page read, and those that no page can read. */
-const readByAll = /^(cache-control|content-(type|length)|connection|keep-alive|date|vary|access-control-.*)$/;
+const headersNotToExpose =
+  /^(cache-control|content-(type|length)|connection|keep-alive|date|vary|access-control-.*)$/;
 
 const calls: readonly (readonly [method: string, path: string, status: number])[] = [
   ["GET", "/stocks/FishCo", 200],
@@ -58,7 +59,9 @@ describe("a front-end that allows two origins", () => {
         const seen = [sent, headers.get("vary"), headers.get("access-control-allow-origin")];
         assert.deepEqual(seen, [status, "Origin", allowed], `${method} ${path} from ${origin}`);
         const exposed = (headers.get("access-control-expose-headers") ?? "").toLowerCase().split(", ");
-        const hidden = [...headers.keys()].filter((name) => !readByAll.test(name) && !exposed.includes(name));
+        const hidden = [...headers.keys()].filter(
+          (name) => !headersNotToExpose.test(name) && !exposed.includes(name),
+        );
         if (allowed !== null) assert.deepEqual(hidden, []);
       }
     }

@@ -11,13 +11,13 @@ import { header, respondData, respondProblem } from "../../../api/http/request/h
 import { describeValue, problem } from "../../../api/http/request/problem.ts";
 
 /** The methods of the API and of all dialects. */
-const methods = "DELETE, GET, HEAD, PATCH, POST";
+const allowedMethods = "DELETE, GET, HEAD, PATCH, POST";
 
 /** `*` would not include Authorization. */
-const requestHeaders = "Authorization, Content-Type, Idempotency-Key, Order-Secret, X-Request-Id";
+const allowedRequestHeaders = "Authorization, Content-Type, Idempotency-Key, Order-Secret, X-Request-Id";
 
 /** Response headers that browsers hide from pages unless they are listed. */
-const replyHeaders = [
+const exposedReplyHeaders = [
   "Age",
   "Allow",
   "Bazaar-Position",
@@ -57,13 +57,13 @@ export function createCors(allowedOrigins: readonly string[]): Cors | undefined 
   const allowsAll = allowedOrigins.includes("*");
   // `Vary` is sent even if the request has no Origin: a cache must not give that reply to a page.
   const vary = allowsAll ? [] : [["vary", "Origin"] as const];
-  const allowing = (origin: string) =>
+  const headersAllowing = (origin: string) =>
     [
       ...vary,
       ["access-control-allow-origin", origin],
-      ["access-control-expose-headers", replyHeaders],
+      ["access-control-expose-headers", exposedReplyHeaders],
     ] as const;
-  const byOrigin = new Map(allowedOrigins.map((origin) => [origin, allowing(origin)]));
+  const byOrigin = new Map(allowedOrigins.map((origin) => [origin, headersAllowing(origin)]));
   return {
     headers: (request) => byOrigin.get(allowsAll ? "*" : (header(request, "origin") ?? "")) ?? vary,
     preflight(request) {
@@ -78,14 +78,14 @@ export function answerPreflight(http: HttpContext, { origin, isAllowed }: Prefli
   if (isAllowed) {
     respondData(http, "{}", [
       "access-control-allow-methods",
-      methods,
+      allowedMethods,
       "access-control-allow-headers",
-      requestHeaders,
+      allowedRequestHeaders,
       "access-control-max-age",
       String(preflightMaxAgeS),
     ]);
     return;
   }
-  const message = `Pages of ${describeValue(origin)} may not use this API; its operator can allow them with --allow-origin.`;
+  const message = `Web pages from ${describeValue(origin)} may not use this API. The market's operator can allow that origin with --allow-origin.`;
   respondProblem(http, problem("forbidden", message));
 }

@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { longTest } from "../../../lib/depth.test-support.ts";
 import { raw, until } from "../testing/fake-world.test-support.ts";
 import { listenerFor, type TestListener } from "../testing/listener.test-support.ts";
-import type { Answer, AnswerDirectly } from "./http-connection.ts";
+import type { AnswerDirectly, RequestHandler } from "./http-connection.ts";
 
 /** Each request's URL and who answered it. */
 interface Served {
@@ -29,7 +29,7 @@ async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2])
     if (url.endsWith("/later")) served.answer = send;
     else send();
   };
-  const answer: Answer = (request, response) => {
+  const answer: RequestHandler = (request, response) => {
     const { url = "" } = request;
     if (url.startsWith("/last")) response.setHeader("Connection", "close");
     request.resume().on("end", () => {
@@ -264,14 +264,14 @@ longTest(
   },
 );
 
-const short = { headersTimeoutMs: 300, requestTimeoutMs: 600 };
+const shortTimeouts = { headersTimeoutMs: 300, requestTimeoutMs: 600 };
 
 for (const [what, begun, limitMs] of [
-  ["head", "GET /direct HTTP/1.1\r\nX: ", short.headersTimeoutMs],
-  ["body", post("/direct", "x".repeat(100_000)).slice(0, 100), short.requestTimeoutMs],
+  ["head", "GET /direct HTTP/1.1\r\nX: ", shortTimeouts.headersTimeoutMs],
+  ["body", post("/direct", "x".repeat(100_000)).slice(0, 100), shortTimeouts.requestTimeoutMs],
 ] as const) {
   test(`a ${what} that trickles in is refused with 408, after the replies to earlier requests`, async (t) => {
-    const served = await serve(t, short);
+    const served = await serve(t, shortTimeouts);
     const { socket, text } = await connected(served);
     socket.write(get("/later"));
     await until("the request waits", () => served.answer !== undefined);
@@ -287,12 +287,12 @@ for (const [what, begun, limitMs] of [
 }
 
 test("the limits for receiving a request apply neither to idle connections nor to slow replies", async (t) => {
-  const served = await serve(t, short);
+  const served = await serve(t, shortTimeouts);
   const [idle, waiting] = [await connected(served), await connected(served)];
   idle.socket.write("\r\n");
   waiting.socket.write(get("/later"));
   await once(connect(served.port, "127.0.0.1").resume(), "end");
-  await new Promise((resolve) => setTimeout(resolve, short.requestTimeoutMs));
+  await new Promise((resolve) => setTimeout(resolve, shortTimeouts.requestTimeoutMs));
   served.answer?.();
   for (const { socket, received } of [idle, waiting]) {
     socket.write(get("/other"));
@@ -347,7 +347,10 @@ for (const first of ["/first", "/direct/first"]) {
 }
 
 test("a connection that never reached Node's server closes when the client closes, on timeout, and on drain", async (t) => {
-  const [served, impatient] = [await serve(t, short), await serve(t, { ...short, keepAliveMs: 1 })];
+  const [served, impatient] = [
+    await serve(t, shortTimeouts),
+    await serve(t, { ...shortTimeouts, keepAliveMs: 1 }),
+  ];
   const silent = await connected(impatient, "/direct/silent");
   const [ending, idle] = [await connected(served, "/direct/ending"), await connected(served, "/direct/idle")];
   await Promise.all([once(ending.socket.end(), "end"), once(silent.socket, "end")]);

@@ -10,7 +10,7 @@ import type { Duplex } from "node:stream";
 import { clientEndedEvent } from "../../../api/http/request/abandoned-request.ts";
 import type { Peer } from "../../../api/http/request/caller.ts";
 import { httpLimits } from "../../../api/http/request/limits.ts";
-import type { ClientConnections, Slot } from "./client-connections.ts";
+import type { ClientConnections, ConnectionSlot } from "./client-connections.ts";
 import { isPoll, type PollQueue } from "./poll-queue.ts";
 import { type RequestHead, readRequestHead } from "./request-head.ts";
 import { createSocketStream } from "./socket-stream.ts";
@@ -24,7 +24,7 @@ export type SendReply = (head: string, body: string, encoding: "latin1" | "utf8"
  */
 export type AnswerDirectly = (head: RequestHead, body: Buffer, send: SendReply, peer: Peer) => boolean;
 
-export type Answer = (request: IncomingMessage, response: ServerResponse) => void;
+export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
 export interface ConnectionHost {
   /** If this is undefined, Node's server handles every request. */
@@ -33,7 +33,7 @@ export interface ConnectionHost {
   attach(stream: Duplex): void;
   readonly connections: ClientConnections;
   /** The connection's slot, or `undefined` if the connection exceeds the connection limit. */
-  readonly slot: Slot | undefined;
+  readonly slot: ConnectionSlot | undefined;
   readonly polls: PollQueue;
   /** How long an idle connection stays open. */
   readonly keepAliveMs: number;
@@ -69,17 +69,17 @@ export class HttpConnection implements Peer {
   #stream: Duplex | undefined;
   #state: State = { kind: "open" };
   /** The request whose direct reply is pending, or the poll that waits for its turn. */
-  #direct: RequestHead | undefined;
+  #directRequest: RequestHead | undefined;
   /** Whether the pending direct reply ends the connection, although its client has not asked for that. */
-  #isReleased = false;
+  #closesAfterDirectReply = false;
   /** Replies of Node's server that are not completely written, in order. */
   readonly #replies: ServerResponse[] = [];
   /** Bytes of the current request that are still to come. Negative once the boundaries of requests are unknown. */
   #missingBytes = 0;
   /** When the incomplete request head began to arrive. For the first request, this is when the connection opened. */
   #headStartedMs: number | undefined;
-  /** The latest request of Node's server, and when its head began. Read it through `#incomplete`. */
-  #latest: { readonly request: IncomingMessage; readonly startedMs: number } | undefined;
+  /** The latest request of Node's server, and when its head began. Read it through `#incompleteRequest`. */
+  #latestRequest: { readonly request: IncomingMessage; readonly startedMs: number } | undefined;
 
   constructor(socket: Socket, host: ConnectionHost) {
     this.#socket = socket;
@@ -88,7 +88,7 @@ export class HttpConnection implements Peer {
     socket.on("error", () => this.destroy());
     socket.on("timeout", () => {
       // A direct reply may take longer than keep-alive lasts. It has a deadline of its own, and restarts this timer.
-      if (this.#direct === undefined) this.destroy();
+      if (this.#directRequest === undefined) this.destroy();
     });
     // Like Node's server, wait a second longer than the advertised timeout, so that clients close first.
     socket.setTimeout(host.keepAliveMs + 1_000);
@@ -103,15 +103,15 @@ export class HttpConnection implements Peer {
     return this.#socket.remoteAddress;
   }
 
-  spare(): void {
-    if (this.#host.slot !== undefined) this.#host.connections.spare(this.#host.slot);
+  protectFromEviction(): void {
+    if (this.#host.slot !== undefined) this.#host.connections.protectFromEviction(this.#host.slot);
   }
 
   release(): void {
     const { slot, connections } = this.#host;
-    if (slot?.isSpared || !connections.isCrowded || this.#socket.readableLength > 0) return;
-    if (this.#direct === undefined) this.closeAfterReply();
-    else this.#isReleased = true;
+    if (slot?.isProtected || !connections.isCrowded || this.#socket.readableLength > 0) return;
+    if (this.#directRequest === undefined) this.closeAfterReply();
+    else this.#closesAfterDirectReply = true;
   }
 
   destroy(): void {
@@ -120,7 +120,7 @@ export class HttpConnection implements Peer {
 
   /** Whether no request is in progress, and the operating system has taken all replies. */
   get isIdle(): boolean {
-    const isAnswered = this.#direct === undefined && this.#replies.length === 0;
+    const isAnswered = this.#directRequest === undefined && this.#replies.length === 0;
     return isAnswered && this.#isOpenBetweenRequests && this.#socket.writableLength === 0;
   }
 
@@ -140,7 +140,7 @@ export class HttpConnection implements Peer {
   /** Whether a head, or a whole request, has been arriving for longer than its limit. */
   isOverdue(headMs: number, requestMs: number): boolean {
     const nowMs = this.#host.now();
-    const startedMs = this.#incomplete?.startedMs ?? nowMs;
+    const startedMs = this.#incompleteRequest?.startedMs ?? nowMs;
     return nowMs - (this.#headStartedMs ?? nowMs) > headMs || nowMs - startedMs > requestMs;
   }
 
@@ -148,16 +148,16 @@ export class HttpConnection implements Peer {
    * Passes a request of Node's server to `answer`, unless the connection's last request came before it. `answer`
    * makes this request the last by setting the header `Connection: close` before it returns.
    */
-  serve(request: IncomingMessage, response: ServerResponse, answer: Answer): void {
+  serve(request: IncomingMessage, response: ServerResponse, answer: RequestHandler): void {
     if (this.#state.kind !== "open" || this.#stream?.writableEnded) {
       request.resume();
       return;
     }
-    this.#latest = { request, startedMs: this.#headStartedMs ?? this.#host.now() };
+    this.#latestRequest = { request, startedMs: this.#headStartedMs ?? this.#host.now() };
     this.#headStartedMs = undefined;
     this.#replies.push(response);
-    this.#reportUse();
-    response.on("close", this.#replied);
+    this.#updateIdleState();
+    response.on("close", this.#onReplyClosed);
     answer(request, response);
     if (response.getHeader("connection") === "close") this.#state = { kind: "closing" };
   }
@@ -178,48 +178,48 @@ export class HttpConnection implements Peer {
   }
 
   /** The request whose body is still arriving. A complete one is dropped, so that an idle connection holds no body. */
-  get #incomplete(): { readonly startedMs: number } | undefined {
-    if (this.#latest?.request.complete) this.#latest = undefined;
-    return this.#latest;
+  get #incompleteRequest(): { readonly startedMs: number } | undefined {
+    if (this.#latestRequest?.request.complete) this.#latestRequest = undefined;
+    return this.#latestRequest;
   }
 
   get #isOpenBetweenRequests(): boolean {
-    const isReceiving = this.#headStartedMs !== undefined || this.#incomplete !== undefined;
+    const isReceiving = this.#headStartedMs !== undefined || this.#incompleteRequest !== undefined;
     return this.#state.kind === "open" && !isReceiving && !this.#stream?.readableLength;
   }
 
   #received(chunk: Buffer): void {
     if (this.#discardsInput) return;
-    if (this.#direct !== undefined) {
+    if (this.#directRequest !== undefined) {
       // Node's server does not know of the pending direct reply, and would answer this request before it.
       this.#socket.pause().unshift(chunk);
       return;
     }
     if (this.#missingBytes > 0) this.#missingBytes -= chunk.length;
-    else if (this.#missingBytes === 0 && this.#take(chunk)) return;
-    this.#passOn(chunk);
+    else if (this.#missingBytes === 0 && this.#tryDirectAnswer(chunk)) return;
+    this.#passToServer(chunk);
   }
 
-  #passOn(chunk: Buffer): void {
+  #passToServer(chunk: Buffer): void {
     if (!(this.#stream ?? this.#attach()).push(chunk)) this.#socket.pause();
   }
 
-  #reportUse(): void {
+  #updateIdleState(): void {
     const { slot, connections } = this.#host;
     if (slot === undefined) return;
-    if (this.#direct === undefined && this.#replies.length === 0) connections.markIdle(slot);
+    if (this.#directRequest === undefined && this.#replies.length === 0) connections.markIdle(slot);
     else connections.markBusy(slot);
   }
 
   /** `chunk` begins a request. Returns false if the caller must pass it on to Node's server. */
-  #take(chunk: Buffer): boolean {
+  #tryDirectAnswer(chunk: Buffer): boolean {
     const head = this.#host.answerDirectly && readRequestHead(chunk);
     this.#missingBytes = head === undefined ? -1 : head.headBytes + head.bodyBytes - chunk.length;
     if (this.#missingBytes < 0 || !head?.isPlain) return false;
     if (this.#stream === undefined) this.#headStartedMs = undefined;
     if (!this.isIdle) return false;
-    this.#direct = head;
-    this.#reportUse();
+    this.#directRequest = head;
+    this.#updateIdleState();
     if (isPoll(head)) this.#host.polls.add(() => this.#answer(head, chunk, this.#sendAfterSlice));
     else this.#answer(head, chunk, this.#sendDirectly);
     return true;
@@ -230,9 +230,9 @@ export class HttpConnection implements Peer {
     if (this.#socket.destroyed) return;
     const body = chunk.subarray(head.headBytes);
     if (this.#missingBytes === 0 && this.#host.answerDirectly?.(head, body, send, this)) return;
-    this.#direct = undefined;
+    this.#directRequest = undefined;
     if (this.#socket.isPaused()) this.#socket.resume();
-    this.#passOn(chunk);
+    this.#passToServer(chunk);
   }
 
   readonly #sendAfterSlice: SendReply = (head, body, encoding) =>
@@ -240,16 +240,16 @@ export class HttpConnection implements Peer {
 
   readonly #sendDirectly: SendReply = (head, body, encoding) => {
     const socket = this.#socket;
-    const isLast = this.#isReleased || this.#direct?.isLast;
-    this.#direct = undefined;
-    this.#reportUse();
+    const closesConnection = this.#closesAfterDirectReply || this.#directRequest?.closesConnection;
+    this.#directRequest = undefined;
+    this.#updateIdleState();
     if (socket.destroyed) return;
-    const connection = isLast
+    const connection = closesConnection
       ? "close"
       : `keep-alive\r\nKeep-Alive: timeout=${this.#host.keepAliveMs / 1_000}`;
     socket.write(`${head}${dateLine()}Connection: ${connection}\r\n\r\n${body}`, encoding);
     if (socket.isPaused()) socket.resume();
-    if (isLast) this.#end();
+    if (closesConnection) this.#end();
     else this.#finishIfAnswered();
   };
 
@@ -264,14 +264,14 @@ export class HttpConnection implements Peer {
 
   #beforeParsing(chunk: Buffer): void {
     // Empty lines between requests begin no request (RFC 9112, section 2.2).
-    if (this.#incomplete === undefined && chunk.some((byte) => byte !== 0x0d && byte !== 0x0a))
+    if (this.#incompleteRequest === undefined && chunk.some((byte) => byte !== 0x0d && byte !== 0x0a))
       this.#headStartedMs ??= this.#host.now();
     if (this.#socket.readableEnded) queueMicrotask(() => this.#finishIfAnswered());
   }
 
-  readonly #replied = (): void => {
+  readonly #onReplyClosed = (): void => {
     this.#replies.shift();
-    this.#reportUse();
+    this.#updateIdleState();
     this.#finishIfAnswered();
   };
 
@@ -282,7 +282,7 @@ export class HttpConnection implements Peer {
   #finishIfAnswered(): void {
     const state = this.#state;
     if (state.kind !== "rejected" && !this.#socket.readableEnded) return;
-    if (state.kind === "ended" || this.#direct !== undefined || this.#replies[0]?.req.complete) return;
+    if (state.kind === "ended" || this.#directRequest !== undefined || this.#replies[0]?.req.complete) return;
     const stream = state.kind === "rejected" ? (this.#stream ?? this.#attach()) : this.#stream;
     if (stream === undefined) this.#end();
     else if (!stream.writable) return;
@@ -296,11 +296,11 @@ export class HttpConnection implements Peer {
    */
   #end(): void {
     const socket = this.#socket;
-    const lingers = this.#state.kind === "rejected" || this.#incomplete !== undefined;
+    const lingers = this.#state.kind === "rejected" || this.#incompleteRequest !== undefined;
     this.#state = { kind: "ended" };
     if (!lingers) {
       // Skip the half-close to save a system call: in a crowded sale, most polls end their connections.
-      if (this.#isReleased && socket.writableLength === 0) socket.destroy();
+      if (this.#closesAfterDirectReply && socket.writableLength === 0) socket.destroy();
       else socket.destroySoon();
       return;
     }

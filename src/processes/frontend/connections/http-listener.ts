@@ -9,8 +9,8 @@ import { httpLimits } from "../../../api/http/request/limits.ts";
 import { type Problem, problem } from "../../../api/http/request/problem.ts";
 import { OperatingFailure, systemCode } from "../../../lib/failure.ts";
 import type { Address } from "../../../lib/net/address.ts";
-import type { ClientConnections, Slot } from "./client-connections.ts";
-import { type Answer, type AnswerDirectly, HttpConnection } from "./http-connection.ts";
+import type { ClientConnections, ConnectionSlot } from "./client-connections.ts";
+import { type AnswerDirectly, HttpConnection, type RequestHandler } from "./http-connection.ts";
 import { connectReply, parserErrorReply, timeoutReply } from "./parser-errors.ts";
 import { PollQueue } from "./poll-queue.ts";
 import { TlsHandshakes, type TlsOptions } from "./tls-handshakes.ts";
@@ -39,7 +39,7 @@ export interface ListenerOptions {
   readonly tls?: TlsOptions | undefined;
   /** The keep-alive timeout, which must be a multiple of 1,000 ms. The default comes from `httpLimits`. */
   readonly keepAliveMs?: number | undefined;
-  readonly answer: Answer;
+  readonly answer: RequestHandler;
   /** If this is undefined, `answer` handles every request. */
   readonly answerDirectly: AnswerDirectly | undefined;
   /** Answers a request with this problem, and does not execute it. */
@@ -53,7 +53,7 @@ const tooManyConnections = problem(
 );
 const unsupportedExpectation = problem(
   "expectation-failed",
-  "The only supported expectation is 100-continue; leave Expect out.",
+  "The Expect header supports only 100-continue. Send the request without that header.",
 );
 
 /** Rejects with `OperatingFailure` if the address cannot be listened on. */
@@ -67,14 +67,14 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   let draining = false;
   let keepsAlive = true;
 
-  const refusing = (why: Problem): Answer => {
+  const refusing = (why: Problem): RequestHandler => {
     return (request, response) => refuse(request, response, why);
   };
-  const serve = (request: IncomingMessage, response: ServerResponse, served: Answer): void => {
+  const serve = (request: IncomingMessage, response: ServerResponse, handler: RequestHandler): void => {
     const found = attached.get(request.socket);
     if (found === undefined) return;
     if (draining || !keepsAlive || !found.isServed) response.setHeader("Connection", "close");
-    found.connection.serve(request, response, found.isServed ? served : refusing(tooManyConnections));
+    found.connection.serve(request, response, found.isServed ? handler : refusing(tooManyConnections));
   };
 
   const http = createHttpServer({
@@ -91,15 +91,15 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   http.on("clientError", (error, stream) => attached.get(stream)?.connection.reject(parserErrorReply(error)));
   http.on("connect", (_request, stream) => attached.get(stream)?.connection.reject(connectReply));
 
-  const offer: AnswerDirectly | undefined =
+  const tryDirectAnswer: AnswerDirectly | undefined =
     answerDirectly &&
     ((head, body, send, peer) => !draining && keepsAlive && answerDirectly(head, body, send, peer));
-  const speakHttp = (socket: Socket, slot: Slot | undefined): void => {
+  const startHttp = (socket: Socket, slot: ConnectionSlot | undefined): void => {
     const isServed = slot !== undefined;
     // A client may close its sending side and still wait for replies.
     socket.allowHalfOpen = true;
     const connection = new HttpConnection(socket.setNoDelay(true), {
-      answerDirectly: isServed ? offer : undefined,
+      answerDirectly: isServed ? tryDirectAnswer : undefined,
       attach: (stream) => {
         attached.set(stream, { connection, isServed });
         stream.on("close", () => attached.delete(stream));
@@ -115,9 +115,9 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
     socket.on("close", () => open.delete(connection)).resume();
   };
   const handshakes = options.tls && new TlsHandshakes(options.tls);
-  const speakTls = (tls: TlsHandshakes, socket: Socket, slot: Slot): void => {
-    const begin = tls.prepare(socket, (secured) => speakHttp(secured, slot));
-    if (connections.isKnown(socket)) return begin();
+  const startTls = (tls: TlsHandshakes, socket: Socket, slot: ConnectionSlot): void => {
+    const begin = tls.prepare(socket, (secured) => startHttp(secured, slot));
+    if (connections.isKnownAddress(socket)) return begin();
     // This client waits for the front-end, so it is not idle.
     connections.markBusy(slot);
     return polls.addHandshake(() => {
@@ -129,8 +129,8 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
     polls.noteAccepted();
     const slot = connections.add(socket);
     if (socket.destroyed) return;
-    if (!handshakes?.isNeededFor(socket)) speakHttp(socket, slot);
-    else if (slot !== undefined) speakTls(handshakes, socket, slot);
+    if (!handshakes?.isNeededFor(socket)) startHttp(socket, slot);
+    else if (slot !== undefined) startTls(handshakes, socket, slot);
     // A client whose handshake fails has sent no request, so it needs no 503 to know that nothing was done.
     else socket.destroy();
   };

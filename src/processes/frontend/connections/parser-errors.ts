@@ -32,7 +32,10 @@ export const timeoutReply = rawReply(
 export function parserErrorReply(error: Error): string {
   return rawReply(
     systemCode(error) === "HPE_HEADER_OVERFLOW"
-      ? problem("headers-too-large", `The request's head is larger than ${httpLimits.headerBytes} bytes.`)
+      ? problem(
+          "headers-too-large",
+          `The request's URL and headers are larger than ${httpLimits.headerBytes} bytes in total. Shorten them.`,
+        )
       : malformed("The request is not well-formed HTTP/1.1."),
   );
 }

@@ -20,7 +20,7 @@ export const isPoll = ({ url }: RequestHead): boolean => url.endsWith("/queue") 
 
 type Task = () => void;
 
-class Tasks {
+class TaskQueue {
   /** The oldest task is the last of `#older`, or else the first of `#newer`. */
   #older: Task[] = [];
   #newer: Task[] = [];
@@ -44,8 +44,8 @@ export class PollQueue {
   readonly #connections: ClientConnections;
   readonly #waitingMax: number;
   /** A connection has at most one poll here, which bounds their number. */
-  readonly #polls = new Tasks();
-  readonly #handshakes = new Tasks();
+  readonly #polls = new TaskQueue();
+  readonly #handshakes = new TaskQueue();
   /** The replies of the running slice. Undefined between slices. */
   #writes: Task[] | undefined;
   /** When the next slice was scheduled. Undefined while the queue is empty. */
@@ -105,8 +105,8 @@ export class PollQueue {
     }
     const nowMs = this.#now();
     const waitedMs = nowMs - (this.#scheduledMs ?? nowMs);
-    const leastMs = this.#postponedTurns === 0 ? sliceMs.min : sliceMs.minWhileAccepting;
-    this.#runSlice(nowMs + Math.min(sliceMs.max, Math.max(leastMs, waitedMs / 2)));
+    const minMs = this.#postponedTurns === 0 ? sliceMs.min : sliceMs.minWhileAccepting;
+    this.#runSlice(nowMs + Math.min(sliceMs.max, Math.max(minMs, waitedMs / 2)));
     this.#postponedTurns = 0;
     this.#scheduledMs = undefined;
     if (hasAccepted || this.#waiting > 0) this.#schedule();

@@ -5,12 +5,12 @@ import { connect } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { test } from "node:test";
 import { httpLimits } from "../../../api/http/request/limits.ts";
-import { fateOf, raw, shareWorld } from "../testing/fake-world.test-support.ts";
+import { raw, shareWorld, statusAndReason } from "../testing/fake-world.test-support.ts";
 
 const world = shareWorld();
 
 const order = '{"name":"FishCo","quantity":1}';
-const posted = (
+const postOptions = (
   body: string | Uint8Array<ArrayBuffer>,
   headers: Record<string, string> = {},
 ): RequestInit => {
@@ -18,37 +18,47 @@ const posted = (
 };
 
 const badRequests: readonly (readonly [what: string, fate: string, path: string, init?: RequestInit])[] = [
-  ["malformed JSON", "400 malformed", "/orders", posted("{")],
-  ["an empty body", "400 malformed", "/orders", posted("")],
-  ["a body that is not UTF-8", "400 malformed", "/orders", posted(new Uint8Array([0x22, 0xff, 0x22]))],
-  ["a number that is too large", "400 malformed", "/orders", posted('{"name":"FishCo","quantity":1e309}')],
-  ["a __proto__ field", "400 malformed", "/orders", posted('{"name":"FishCo","quantity":1,"__proto__":{}}')],
-  ["half of a surrogate pair", "400 malformed", "/orders", posted('{"name":"\\ud83d","quantity":1}')],
-  ["deep nesting", "400 malformed", "/orders", posted("[".repeat(1_000_000))],
-  ["deep nesting that closes", "400 malformed", "/orders", posted("[".repeat(1e5) + "]".repeat(1e5))],
-  ["a huge body", "413 too-large", "/orders", posted(`"${"x".repeat(5 * 1024 * 1024)}"`)],
-  ["a form", "415 unsupported-media-type", "/orders", posted("a", { "content-type": "text/plain" })],
+  ["malformed JSON", "400 malformed", "/orders", postOptions("{")],
+  ["an empty body", "400 malformed", "/orders", postOptions("")],
+  ["a body that is not UTF-8", "400 malformed", "/orders", postOptions(new Uint8Array([0x22, 0xff, 0x22]))],
+  [
+    "a number that is too large",
+    "400 malformed",
+    "/orders",
+    postOptions('{"name":"FishCo","quantity":1e309}'),
+  ],
+  [
+    "a __proto__ field",
+    "400 malformed",
+    "/orders",
+    postOptions('{"name":"FishCo","quantity":1,"__proto__":{}}'),
+  ],
+  ["half of a surrogate pair", "400 malformed", "/orders", postOptions('{"name":"\\ud83d","quantity":1}')],
+  ["deep nesting", "400 malformed", "/orders", postOptions("[".repeat(1_000_000))],
+  ["deep nesting that closes", "400 malformed", "/orders", postOptions("[".repeat(1e5) + "]".repeat(1e5))],
+  ["a huge body", "413 too-large", "/orders", postOptions(`"${"x".repeat(5 * 1024 * 1024)}"`)],
+  ["a form", "415 unsupported-media-type", "/orders", postOptions("a", { "content-type": "text/plain" })],
   [
     "another charset",
     "415 unsupported-media-type",
     "/orders",
-    posted("{}", { "content-type": "application/json; charset=latin1" }),
+    postOptions("{}", { "content-type": "application/json; charset=latin1" }),
   ],
   [
     "a compressed body",
     "415 unsupported-media-type",
     "/orders",
-    posted("{}", { "content-encoding": "gzip" }),
+    postOptions("{}", { "content-encoding": "gzip" }),
   ],
-  ["a query on an order", "400 malformed", "/orders?x=1", posted(order)],
-  ["a key with spaces", "400 malformed", "/orders", posted(order, { "idempotency-key": "a b" })],
+  ["a query on an order", "400 malformed", "/orders?x=1", postOptions(order)],
+  ["a key with spaces", "400 malformed", "/orders", postOptions(order, { "idempotency-key": "a b" })],
   [
     "a key that is too long",
     "400 malformed",
     "/orders",
-    posted(order, { "idempotency-key": "k".repeat(256) }),
+    postOptions(order, { "idempotency-key": "k".repeat(256) }),
   ],
-  ["a malformed item", "400 malformed", "/stocks", posted("{}")],
+  ["a malformed item", "400 malformed", "/stocks", postOptions("{}")],
   ["an unknown item", "404 item-not-found", "/stocks/nix"],
   ["an unknown item's id", "404 item-not-found", "/stocks/99999999999999999999"],
   ["an item's name that is too long", "400 malformed", `/stocks/${"x".repeat(129)}`],
@@ -69,14 +79,14 @@ const badRequests: readonly (readonly [what: string, fate: string, path: string,
   ["a position that is none", "400 malformed", "/stocks/FishCo?atLeast=x"],
   ["an unknown path", "404 not-found", "/nix"],
   ["an unknown path under /api", "404 not-found", "/api/api/stocks"],
-  ["a wrong method", "405 method-not-allowed", "/leader", posted("{}")],
+  ["a wrong method", "405 method-not-allowed", "/leader", postOptions("{}")],
   ["a wrong method on an item", "405 method-not-allowed", "/stocks/FishCo", { method: "DELETE" }],
 ];
 
 test("bad requests are refused with a status, a reason and an explanation", async () => {
   for (const [what, fate, path, init] of badRequests) {
     const answer = await world.get(path, init);
-    assert.equal(fateOf(answer).join(" "), fate, what);
+    assert.equal(statusAndReason(answer).join(" "), fate, what);
     assert.equal(answer.body.error?.code, answer.status);
     assert.ok((answer.body.error?.message ?? "").length > 10);
     if (answer.status === 405) assert.match(answer.headers.get("allow") ?? "", /GET/);
@@ -99,11 +109,11 @@ test("the error for an unknown name quotes that name, even a long one", async ()
   assert.equal(answer.body.error?.message, `There is no item "${name}".`);
 });
 
-const posting = `POST /orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${order.length}\r\n\r\n${order}`;
-const last = "GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+const rawOrderRequest = `POST /orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${order.length}\r\n\r\n${order}`;
+const rawLastRequest = "GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
 
 /** The reply to a client that has closed its sending side. */
-async function afterEnd(bytes: string): Promise<string> {
+async function replyAfterHalfClose(bytes: string): Promise<string> {
   const socket = connect({ port: world.port, host: "127.0.0.1", allowHalfOpen: true });
   socket.end(bytes);
   let answer = "";
@@ -126,7 +136,7 @@ const rejected: readonly (readonly [what: string, request: string, fate: string]
   ["CONNECT", "CONNECT a:443 HTTP/1.1\r\n\r\nmore", "405 method-not-allowed"],
   [
     "a bad chunk",
-    posting.replace(/Content-Length.*/s, "Transfer-Encoding: chunked\r\n\r\nzz\r\n"),
+    rawOrderRequest.replace(/Content-Length.*/s, "Transfer-Encoding: chunked\r\n\r\nzz\r\n"),
     "400 malformed",
   ],
   ["a request without a Host", "GET /stocks/FishCo HTTP/1.1\r\n\r\n", "400 malformed"],
@@ -135,29 +145,32 @@ for (const [what, request, fate] of rejected) {
   test(`${what} is refused in the usual form, after the replies to the orders that came before it`, async () => {
     const [status, reason] = fate.split(" ");
     const before = world.market.orders.length;
-    const answer = await raw(world.port, posting + posting + request);
+    const answer = await raw(world.port, rawOrderRequest + rawOrderRequest + request);
     assert.equal(statusesOf(answer), `200 200 ${status}`);
     assert.equal(world.market.orders.length, before + 2);
     const refusal = answer.slice(answer.lastIndexOf(`HTTP/1.1 ${status}`));
     assert.match(refusal, /\r\ncache-control: no-store\r\n/i);
     assert.match(refusal, new RegExp(`{"error":{"code":${status},"reason":"${reason}","message":".*"}}\n$`));
     if (status === "405") assert.match(refusal, /\r\nAllow: DELETE, GET, HEAD, PATCH, POST\r\n/);
-    assert.equal(statusesOf(await afterEnd(posting + request)), `200 ${status}`);
+    assert.equal(statusesOf(await replyAfterHalfClose(rawOrderRequest + request)), `200 ${status}`);
   });
 }
 
 test("an unsupported Expect header or a missing content type is refused, and the connection stays open", async () => {
-  const expecting = posting.replace("\r\n", "\r\nExpect: the-impossible\r\n");
-  const untyped = posting.replace("Content-Type: application/json\r\n", "");
-  const answer = await raw(world.port, expecting + untyped + last);
+  const expecting = rawOrderRequest.replace("\r\n", "\r\nExpect: the-impossible\r\n");
+  const untyped = rawOrderRequest.replace("Content-Type: application/json\r\n", "");
+  const answer = await raw(world.port, expecting + untyped + rawLastRequest);
   assert.equal(statusesOf(answer), "417 415 200");
   assert.match(answer, /{"error":{"code":417,"reason":"expectation-failed"/);
 });
 
 test("a client of HTTP/1.0, or one that closes its sending side after an order, gets its reply", async () => {
   assert.match(await raw(world.port, "GET /stocks/FishCo HTTP/1.0\r\n\r\n"), /^HTTP\/1.1 200 /);
-  assert.equal(statusesOf(await afterEnd(posting + posting)), "200 200");
-  assert.equal(statusesOf(await afterEnd(`${posting}${posting}GET /sto`)), "200 200 400");
+  assert.equal(statusesOf(await replyAfterHalfClose(rawOrderRequest + rawOrderRequest)), "200 200");
+  assert.equal(
+    statusesOf(await replyAfterHalfClose(`${rawOrderRequest}${rawOrderRequest}GET /sto`)),
+    "200 200 400",
+  );
 });
 
 for (const [what, head, status] of [
@@ -171,7 +184,7 @@ for (const [what, head, status] of [
     const socket = connect({ port: world.port, host: "127.0.0.1", allowHalfOpen: true });
     let answer = "";
     socket.on("data", (chunk) => (answer += chunk));
-    socket.write(`${posting}${head}\r\nContent-Length: ${40 * piece.length}\r\n\r\n`);
+    socket.write(`${rawOrderRequest}${head}\r\nContent-Length: ${40 * piece.length}\r\n\r\n`);
     await once(socket, "end");
     assert.equal(statusesOf(answer), `200 ${status}`);
     // Rejects if the server has reset the connection.
@@ -198,7 +211,7 @@ for (const [what, head] of [
 
 test("a body may arrive in pieces", async () => {
   const socket = connect(world.port, "127.0.0.1");
-  const request = posting.replace("Host: a", "Host: a\r\nConnection: close");
+  const request = rawOrderRequest.replace("Host: a", "Host: a\r\nConnection: close");
   for (const piece of [request.slice(0, -30), request.slice(-30, -20), request.slice(-20)])
     await new Promise((resolve) => socket.write(piece, resolve));
   let answer = "";

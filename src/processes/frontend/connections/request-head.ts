@@ -14,9 +14,9 @@ interface HeaderFields {
   /** The request's `X-Request-Id`, if it is valid. */
   readonly requestId: string | undefined;
   /** Whether the same headers are likely to recur. False with an idempotency key, a request id or a buyer's token. */
-  readonly isRepeated: boolean;
+  readonly isLikelyToRecur: boolean;
   /** Whether the request has `Connection: close`. */
-  readonly isLast: boolean;
+  readonly closesConnection: boolean;
   /** Whether the head has exactly one Host, and no other header about the connection or the transfer except keep-alive. */
   readonly isPlain: boolean;
 }
@@ -31,22 +31,22 @@ export interface RequestHead extends HeaderFields {
 /** Longer request heads are left to Node's parser. */
 const headBytesMax = 2_048;
 
-const requestLine = /^([A-Z]+) ([\x21-\x7e]+) HTTP\/1\.1$/;
+const requestLinePattern = /^([A-Z]+) ([\x21-\x7e]+) HTTP\/1\.1$/;
 /**
  * The pattern lets a value start only after all leading whitespace. Otherwise backtracking over many spaces would take
  * quadratic time.
  */
-const fieldLines = /^(?:[!#$%&'*+.^_`|~0-9A-Za-z-]+:[ \t]*(?![ \t])[\x20-\x7e]*(?:\r\n|$))+$/;
-const length = /^[0-9]{1,9}$/;
+const fieldLinesPattern = /^(?:[!#$%&'*+.^_`|~0-9A-Za-z-]+:[ \t]*(?![ \t])[\x20-\x7e]*(?:\r\n|$))+$/;
+const contentLengthPattern = /^[0-9]{1,9}$/;
 
 /** With one of these headers, the body may not end where `Content-Length` says, or the connection may change its protocol. */
-const unrecognised: readonly string[] = ["transfer-encoding", "expect", "upgrade", "trailer"];
+const unsupportedHeaders: readonly string[] = ["transfer-encoding", "expect", "upgrade", "trailer"];
 
 /**
  * A cache of recently parsed heads and header fields, keyed by their text. Clients repeat them, and a lookup is faster
- * than parsing. Only those with `isRepeated` are cached.
+ * than parsing. Only those with `isLikelyToRecur` are cached.
  */
-class Recent<T> {
+class ParseCache<T> {
   readonly #values = new Map<string, T>();
 
   get(text: string): T | undefined {
@@ -54,24 +54,24 @@ class Recent<T> {
   }
 
   add(text: string, value: T): T {
-    if (this.#values.size >= recentMax) this.#values.clear();
+    if (this.#values.size >= parseCacheEntriesMax) this.#values.clear();
     this.#values.set(text, value);
     return value;
   }
 }
 
-const recentMax = 1_000;
-const recentHeads = new Recent<RequestHead>();
-const recentFields = new Recent<HeaderFields>();
+const parseCacheEntriesMax = 1_000;
+const recentHeads = new ParseCache<RequestHead>();
+const recentFields = new ParseCache<HeaderFields>();
 
 function readFields(text: string): HeaderFields | undefined {
-  if (!fieldLines.test(text)) return undefined;
+  if (!fieldLinesPattern.test(text)) return undefined;
   const rawHeaders: string[] = [];
   let bodyBytes: number | undefined;
   let isPlain = true;
-  let isLast = false;
+  let closesConnection = false;
   let hosts = 0;
-  let isRepeated = true;
+  let isLikelyToRecur = true;
   let sentId: string | undefined;
   for (let at = 0; at < text.length; ) {
     const colon = text.indexOf(":", at);
@@ -81,20 +81,20 @@ function readFields(text: string): HeaderFields | undefined {
     const value = text.slice(colon + 1, end).trim();
     at = end + 2;
     const folded = name.toLowerCase();
-    if (unrecognised.includes(folded)) return undefined;
+    if (unsupportedHeaders.includes(folded)) return undefined;
     if (folded === "content-length") {
-      if (bodyBytes !== undefined || !length.test(value)) return undefined;
+      if (bodyBytes !== undefined || !contentLengthPattern.test(value)) return undefined;
       bodyBytes = Number(value);
     } else if (folded === "host") {
       hosts++;
     } else if (folded === "connection" && value.toLowerCase() === "close") {
-      isLast = true;
+      closesConnection = true;
     } else if (folded === "connection" || folded === "proxy-connection") {
       isPlain &&= value.toLowerCase() === "keep-alive";
     } else if (folded === "idempotency-key" || (folded === "authorization" && value.includes("."))) {
-      isRepeated = false;
+      isLikelyToRecur = false;
     } else if (folded === requestIdHeader) {
-      isRepeated = false;
+      isLikelyToRecur = false;
       sentId = sentId === undefined ? value : `${sentId}, ${value}`;
     }
     rawHeaders.push(name, value);
@@ -103,11 +103,11 @@ function readFields(text: string): HeaderFields | undefined {
     rawHeaders,
     bodyBytes: bodyBytes ?? 0,
     requestId: usableRequestId(sentId),
-    isRepeated,
-    isLast,
+    isLikelyToRecur,
+    closesConnection,
     isPlain: isPlain && hosts === 1,
   };
-  return isRepeated ? recentFields.add(text, fields) : fields;
+  return isLikelyToRecur ? recentFields.add(text, fields) : fields;
 }
 
 /** Parses the request head at the start of the chunk. Returns `undefined` if it is incomplete or not recognised. */
@@ -123,14 +123,24 @@ function readHead(text: string): RequestHead | undefined {
   const lineEnd = text.indexOf("\r\n");
   // A request without headers lacks the required Host header.
   if (lineEnd === -1) return undefined;
-  const [, method = "", url = ""] = requestLine.exec(text.slice(0, lineEnd)) ?? [];
+  const [, method = "", url = ""] = requestLinePattern.exec(text.slice(0, lineEnd)) ?? [];
   if (method === "" || method === "CONNECT") return undefined;
   const sent = text.slice(lineEnd + 2);
   const fields = recentFields.get(sent) ?? readFields(sent);
   if (fields === undefined) return undefined;
   // Spreading `fields` would be slower, and every request with an idempotency key comes here.
-  const { rawHeaders, bodyBytes, requestId, isRepeated, isLast, isPlain } = fields;
+  const { rawHeaders, bodyBytes, requestId, isLikelyToRecur, closesConnection, isPlain } = fields;
   const headBytes = text.length + 4;
-  const head = { method, url, rawHeaders, bodyBytes, requestId, isRepeated, isLast, isPlain, headBytes };
-  return isRepeated ? recentHeads.add(text, head) : head;
+  const head = {
+    method,
+    url,
+    rawHeaders,
+    bodyBytes,
+    requestId,
+    isLikelyToRecur,
+    closesConnection,
+    isPlain,
+    headBytes,
+  };
+  return isLikelyToRecur ? recentHeads.add(text, head) : head;
 }

@@ -33,7 +33,7 @@ export function createSocketStream(socket: Socket, peer: Required<Peer>, ended: 
   return Object.assign(stream.on("error", destroy), {
     setTimeout: (ms: number) => socket.setTimeout(ms),
     remoteAddress: peer.remoteAddress,
-    spare: () => peer.spare(),
+    protectFromEviction: () => peer.protectFromEviction(),
     release: () => peer.release(),
   });
 }

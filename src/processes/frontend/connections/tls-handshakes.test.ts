@@ -37,7 +37,7 @@ async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2])
       tls: { plainPort: 0, certificate: () => current.certificate },
       answer: (request, response) => response.end(`node ${request.socket.remoteAddress}`),
       answerDirectly: ({ url }, _body, send, peer) => {
-        if (url === "/spare") peer.spare?.();
+        if (url === "/protect") peer.protectFromEviction?.();
         const body = `direct ${peer.remoteAddress}`;
         if (url === "/direct") send(`HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n`, body, "latin1");
         return url === "/direct";
@@ -134,7 +134,7 @@ const onLinux = { skip: skip || (process.platform !== "linux" && "needs Linux") 
 
 test("a handshake from a known address overtakes queued handshakes, and all succeed", onLinux, async (t) => {
   const { port, secured } = await serve(t);
-  await bodyOf(await secured(), "/spare");
+  await bodyOf(await secured(), "/protect");
   let finished = 0;
   const crowd = Array.from({ length: 40 }, () =>
     secured(connect({ port, host, localAddress: "127.0.0.2" })).then(() => finished++),

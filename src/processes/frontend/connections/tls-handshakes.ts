@@ -21,7 +21,7 @@ export class TlsHandshakes {
   /** The sockets below all TLS connections, also those that are still in their handshake. */
   readonly #sockets = new Set<Socket>();
   /** The callback to run after each handshake, keyed by the connection's endpoints. */
-  readonly #secured = new Map<string, (socket: Socket) => void>();
+  readonly #onSecured = new Map<string, (socket: Socket) => void>();
   #certificate: Certificate | undefined;
 
   constructor(options: TlsOptions) {
@@ -29,10 +29,10 @@ export class TlsHandshakes {
     const handshakeTimeout = httpLimits.handshakeTimeoutMs;
     this.#server = createServer({ handshakeTimeout, ALPNProtocols: ["http/1.1", "http/1.0"] });
     this.#server.on("secureConnection", (socket) => {
-      const secured = this.#secured.get(endpointsOf(socket));
+      const onSecured = this.#onSecured.get(endpointsOf(socket));
       // A connection that was reset has no remote address.
-      if (secured === undefined || socket.remoteAddress === undefined) socket.destroy();
-      else secured(socket);
+      if (onSecured === undefined || socket.remoteAddress === undefined) socket.destroy();
+      else onSecured(socket);
     });
     this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
   }
@@ -42,19 +42,19 @@ export class TlsHandshakes {
   }
 
   /**
-   * Returns the function that starts the handshake and its timeout. `secured` gets the connection if the handshake
+   * Returns the function that starts the handshake and its timeout. `onSecured` gets the connection if the handshake
    * succeeds. Otherwise the connection is closed.
    */
-  prepare(socket: Socket, secured: (socket: Socket) => void): () => void {
+  prepare(socket: Socket, onSecured: (socket: Socket) => void): () => void {
     socket.on("error", () => socket.destroy());
     // A client that closes its sending side cannot finish the handshake.
     socket.allowHalfOpen = false;
     this.#sockets.add(socket);
     const endpoints = endpointsOf(socket);
-    this.#secured.set(endpoints, secured);
+    this.#onSecured.set(endpoints, onSecured);
     socket.once("close", () => {
       this.#sockets.delete(socket);
-      if (this.#secured.get(endpoints) === secured) this.#secured.delete(endpoints);
+      if (this.#onSecured.get(endpoints) === onSecured) this.#onSecured.delete(endpoints);
     });
     return () => this.#begin(socket);
   }

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fateOf, shareWorld, worldFor } from "../testing/fake-world.test-support.ts";
+import { shareWorld, statusAndReason, worldFor } from "../testing/fake-world.test-support.ts";
 
 const world = shareWorld({ replicas: 3 });
 
-async function exported(path: string): Promise<string> {
+async function fetchExport(path: string): Promise<string> {
   const response = await fetch(world.url + path);
   const text = Buffer.from(await response.arrayBuffer()).toString();
   assert.equal(response.status, 200, text);
@@ -21,7 +21,7 @@ const importText = async (body: string): Promise<Record<string, number>> => {
 test("importing an edited item export applies only the edits", async () => {
   await world.post("/stocks", { name: "=1+1", priceMinor: 5, quantity: 9, title: "'tis; -5 °C", sku: "007" });
   await world.post("/stocks", { name: "Old", priceMinor: 5, quantity: 0, retired: true });
-  const file = await exported("/stocks?format=csv");
+  const file = await fetchExport("/stocks?format=csv");
   assert.match(file, /\r\nOld,,,,0\.05,0,yes,/);
   assert.match(
     file,
@@ -41,7 +41,7 @@ test("importing an edited item export applies only the edits", async () => {
 });
 
 test("items are exported for spreadsheets that expect decimal commas", async () => {
-  const file = await exported("/stocks?format=csv&decimal=comma");
+  const file = await fetchExport("/stocks?format=csv&decimal=comma");
   assert.match(file, /\r\nBoarCo;;;;28,59;\d+;/);
   assert.equal((await importText(file)).changed, 0);
 });
@@ -49,13 +49,13 @@ test("items are exported for spreadsheets that expect decimal commas", async () 
 test("orders and movements are exported oldest first, and only those of the period", async () => {
   const start = (await world.get("/orders")).body.list.length;
   for (let i = 0; i < 3; i++) await world.post("/orders", { name: "BoarCo", quantity: 1, customer: "carla" });
-  const orders = (await exported("/orders?format=csv")).trim().split("\r\n");
+  const orders = (await fetchExport("/orders?format=csv")).trim().split("\r\n");
   assert.equal(orders.length, 1 + start + 3);
   assert.deepEqual(
     orders.slice(-3).map((line) => Number(line.split(",")[0])),
     [start, start + 1, start + 2],
   );
-  const moved = (await exported("/changes?format=jsonl")).trim().split("\n");
+  const moved = (await fetchExport("/changes?format=jsonl")).trim().split("\n");
   const boars = moved.map((line) => JSON.parse(line)).filter(({ item }) => item === "BoarCo");
   assert.deepEqual(
     boars.map(({ quantity, customer }) => [quantity, customer]),
@@ -64,7 +64,7 @@ test("orders and movements are exported oldest first, and only those of the peri
   // All orders in the fake market have the same timestamp.
   const later = "since=2026-01-02T00:00:00Z";
   for (const path of ["/orders", "/changes"])
-    assert.equal(await exported(`${path}?format=jsonl&${later}`), "", path);
+    assert.equal(await fetchExport(`${path}?format=jsonl&${later}`), "", path);
 });
 
 test("a return is exported as a dated stock movement, even if its units are written off", async (t) => {
@@ -89,8 +89,8 @@ test("a return is exported as a dated stock movement, even if its units are writ
 test("an export needs the token, and a known format", async (t) => {
   const guarded = await worldFor(t, { token: "secret" });
   for (const path of ["/stocks", "/orders", "/changes"]) {
-    assert.deepEqual(fateOf(await guarded.get(`${path}?format=csv`)), [401, "unauthorized"]);
-    assert.deepEqual(fateOf(await world.get(`${path}?format=xlsx`)), [400, "malformed"]);
+    assert.deepEqual(statusAndReason(await guarded.get(`${path}?format=csv`)), [401, "unauthorized"]);
+    assert.deepEqual(statusAndReason(await world.get(`${path}?format=xlsx`)), [400, "malformed"]);
   }
   assert.equal((await guarded.get("/stocks")).status, 200);
 });

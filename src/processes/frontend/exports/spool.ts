@@ -13,7 +13,7 @@ import { systemCode } from "../../../lib/failure.ts";
 /** Maximum size of one file. A front-end has `exportLimits.concurrent` of them at most. */
 const fileBytesMax = 1024 ** 3;
 
-const withoutFile = "use HTTP/1.1, which needs no such file (in nginx: proxy_http_version 1.1)";
+const useHttp11Advice = "use HTTP/1.1, which needs no such file (in nginx: proxy_http_version 1.1)";
 
 export interface Spooled {
   readonly bytes: number;
@@ -44,7 +44,7 @@ export async function spool(
     if (!(error instanceof Error && "syscall" in error)) throw error;
     return problem(
       "unavailable",
-      `Over HTTP/1.0 an export is first written to a temporary file, and that failed (${systemCode(error)}). Give the market a writable TMPDIR with more room, or ${withoutFile}.`,
+      `Over HTTP/1.0 an export is first written to a temporary file, and that failed (${systemCode(error)}). Give the market a writable TMPDIR with more free space, or ${useHttp11Advice}.`,
     );
   } finally {
     if (spooled === undefined) await file?.close();
@@ -54,6 +54,6 @@ export async function spool(
 function tooLong(bytesMax: number): Problem {
   return problem(
     { reason: "out-of-range", status: 422 },
-    `Over HTTP/1.0 an export is first written to a temporary file, and this one has more than ${bytesMax} bytes. Export a shorter period with since and until, or ${withoutFile}.`,
+    `Over HTTP/1.0 an export is first written to a temporary file, and this export exceeds the limit of ${bytesMax} bytes. Export a shorter period with since and until, or ${useHttp11Advice}.`,
   );
 }

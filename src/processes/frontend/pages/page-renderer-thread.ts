@@ -12,7 +12,7 @@ export interface CurrencyFormat {
   readonly digits: number;
 }
 
-const port = present(parentPort, "the thread that started this one");
+const port = present(parentPort, "the port of the parent thread");
 const { data } = workerData as ThreadData<CurrencyFormat>;
 const renderer = createRenderer(data.currency, data.digits);
 

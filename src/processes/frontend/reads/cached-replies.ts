@@ -15,13 +15,19 @@ import { present } from "../../../lib/assert.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import { isHidden } from "../../../market/items/item-table.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
-import { type CacheKey, productMark, publicMark, type Slot, type UrlsOf } from "../cache/reply-cache.ts";
+import {
+  type CacheKey,
+  type CacheSlot,
+  productPagePrefix,
+  publicPagePrefix,
+  type UrlsOf,
+} from "../cache/reply-cache.ts";
 
 /** A complete reply, except for its `Server-Timing` value and the headers that Node adds. */
 export interface PreparedReply {
   /** The renderer that produced this reply. Each audience has its own renderer. */
   readonly renderer: Renderer;
-  /** The header names and values. The `Server-Timing` value is written at index `timingAt`. */
+  /** The header names and values. The `Server-Timing` value is written at index `timingValueIndex`. */
   readonly headers: string[];
   /** The headers as text, split into the parts before and after the `Server-Timing` value. */
   readonly beforeTiming: string;
@@ -30,7 +36,7 @@ export interface PreparedReply {
   readonly body: string;
 }
 
-const timingAt = 5;
+const timingValueIndex = 5;
 
 /** `join` makes one flat string. A concatenation would stay a tree of its parts, which each reply would have to walk. */
 function headerLines(before: string, headers: readonly string[]): string {
@@ -41,30 +47,31 @@ function headerLines(before: string, headers: readonly string[]): string {
  * Precomputed `Server-Timing` values, indexed by microseconds. Formatting one would take longer than the duration that
  * it reports.
  */
-const timings: readonly string[] = Array.from(
+const precomputedTimings: readonly string[] = Array.from(
   { length: 1_000 },
   (_, us) => `frontend;dur=${us === 0 ? "0" : (us / 1_000).toFixed(3)}`,
 );
 
-function timing(ms: number): string {
-  return timings[Math.round(ms * 1_000)] ?? `frontend;dur=${ms.toFixed(3)}`;
+function formatServerTiming(ms: number): string {
+  return precomputedTimings[Math.round(ms * 1_000)] ?? `frontend;dur=${ms.toFixed(3)}`;
 }
 
 function pageQuery(key: string): string {
-  if (key.startsWith(productMark)) return `?product=${encodeURIComponent(key.slice(productMark.length))}`;
+  if (key.startsWith(productPagePrefix))
+    return `?product=${encodeURIComponent(key.slice(productPagePrefix.length))}`;
   return key === "" ? "" : `?topic=${encodeURIComponent(key)}`;
 }
 
 /** All URLs that mean exactly this item or page, as most clients write them. */
 export function cachedUrls(resource: string): UrlsOf {
   return (key: CacheKey, { rows }: ItemReadResult) => {
-    const mark = typeof key === "string" && key.startsWith(publicMark) ? publicMark : "";
+    const prefix = typeof key === "string" && key.startsWith(publicPagePrefix) ? publicPagePrefix : "";
     const endings =
       typeof key === "number"
         ? [`/${encodeURIComponent(rows[0]?.name ?? key)}`, `/${key}`]
-        : [pageQuery(key.slice(mark.length))];
+        : [pageQuery(key.slice(prefix.length))];
     return [`/${resource}`, `/api/${resource}`, "/api/-/items"].flatMap((path) =>
-      endings.map((ending) => [mark, path, ending].join("")),
+      endings.map((ending) => [prefix, path, ending].join("")),
     );
   };
 }
@@ -79,11 +86,11 @@ export interface CacheContext {
 
 export function prepareReply(
   renderer: Renderer,
-  slot: Slot<PreparedReply>,
+  slot: CacheSlot<PreparedReply>,
   content: ItemReadResult,
 ): PreparedReply {
   const single = typeof slot.key === "number";
-  const row = single ? present(content.rows[0], "the row of an item that is kept") : undefined;
+  const row = single ? present(content.rows[0], "the row of a cached item") : undefined;
   const text = row === undefined ? renderItemPage(renderer, content) : `{"data":${renderer.item(row)}}`;
   const body = Buffer.from(`${text}\n`).toString("latin1");
   const headers = [
@@ -103,8 +110,8 @@ export function prepareReply(
   slot.reply = {
     renderer,
     headers,
-    beforeTiming: headerLines("HTTP/1.1 200 OK\r\n", headers.slice(0, timingAt)),
-    afterTiming: headerLines("\r\n", headers.slice(timingAt + 1)),
+    beforeTiming: headerLines("HTTP/1.1 200 OK\r\n", headers.slice(0, timingValueIndex)),
+    afterTiming: headerLines("\r\n", headers.slice(timingValueIndex + 1)),
     body,
   };
   return slot.reply;
@@ -123,14 +130,14 @@ export type FindCachedReply = (
  */
 export function createReplyFinder({ leased, renderer, metrics, gate, now }: CacheContext): FindCachedReply {
   const isUsable = (
-    slot: Slot<PreparedReply> | undefined,
-  ): slot is Slot<PreparedReply> & { content: ItemReadResult } =>
+    slot: CacheSlot<PreparedReply> | undefined,
+  ): slot is CacheSlot<PreparedReply> & { content: ItemReadResult } =>
     slot?.content !== undefined && !leased.isClaimed(slot);
   const publicSlot = (
     url: string,
-    full: Slot<PreparedReply> | undefined,
-  ): Slot<PreparedReply> | undefined => {
-    if (typeof full?.key !== "number") return leased.cache.byUrl(publicMark + url);
+    full: CacheSlot<PreparedReply> | undefined,
+  ): CacheSlot<PreparedReply> | undefined => {
+    if (typeof full?.key !== "number") return leased.cache.byUrl(publicPagePrefix + url);
     return full.content?.rows.some(isHidden) ? undefined : full;
   };
   return (url, request, peer) => {
@@ -145,14 +152,17 @@ export function createReplyFinder({ leased, renderer, metrics, gate, now }: Cach
     const audience = audienceOf(caller);
     const slot = audience === "staff" ? full : visible;
     if (!isUsable(slot)) return undefined;
-    const own = renderer.for(audience);
-    const reply = slot.reply?.renderer === own ? slot.reply : prepareReply(own, slot, slot.content);
+    const audienceRenderer = renderer.for(audience);
+    const reply =
+      slot.reply?.renderer === audienceRenderer
+        ? slot.reply
+        : prepareReply(audienceRenderer, slot, slot.content);
     leased.cache.touch(slot);
     metrics.cache.hits++;
     metrics.reads.answered++;
     const tookMs = now() - startedMs;
     metrics.cachedReplies.add(tookMs);
-    return { reply, timing: timing(tookMs) };
+    return { reply, timing: formatServerTiming(tookMs) };
   };
 }
 
@@ -161,7 +171,7 @@ export function createCacheResponder(find: FindCachedReply): AnswerFromCache {
     const found = find(url, request, request.socket);
     if (found === undefined) return false;
     const { headers, body } = found.reply;
-    headers[timingAt] = found.timing;
+    headers[timingValueIndex] = found.timing;
     response.writeHead(200, headers);
     response.end(body, "latin1");
     return true;

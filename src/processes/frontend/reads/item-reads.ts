@@ -1,5 +1,5 @@
 /**
- * Reads of items and lists of items, linearizable unless they say `consistency=stale`. There are two ways:
+ * Reads of items and lists of items, linearizable unless they say `consistency=stale`. There are two paths:
  *
  * - With a live lease (leased-reads.ts), the reply is cached, or a catalog is asked for a state at least as
  *   new as the last invalidation. No leader is involved.
@@ -9,7 +9,7 @@
  * If no catalog works, any order replica answers.
  *
  * The lease is checked at the clock reading `http.startedMs`. It was taken when Node had parsed the
- * request's head, so after the client began to read. The way is chosen in the same turn of the event loop, so
+ * request's head, so after the client began to read. The path is chosen in the same turn of the event loop, so
  * the cache includes everything that it had received at that reading.
  */
 
@@ -43,7 +43,7 @@ import {
   LeasedReads,
   type LeasedReadsHost,
   type LeasedReadsOptions,
-  type Source,
+  type ValueSource,
 } from "../cache/leased-reads.ts";
 import type { RequestTracer } from "../trace/request-tracer.ts";
 import type { PreparedReply } from "./cached-replies.ts";
@@ -97,7 +97,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     const { stale, atLeast } = read.consistency;
     if (stale)
       return this.#ask(read, freshnessAt(atLeast), atLeast === undefined ? "catalog" : "replica", {});
-    if (cacheable === undefined || atLeast !== undefined) return this.#readPastCache(read);
+    if (cacheable === undefined || atLeast !== undefined) return this.#readBypassingCache(read);
     if (!this.leased.use(http.startedMs)) return this.#readBehindBarrier(read, cacheable);
     return this.#readUnderLease(read, cacheable, http.startedMs);
   }
@@ -111,7 +111,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     return this.#answer(read, slot.content, "hit", {});
   }
 
-  #readPastCache(read: ItemRead): void {
+  #readBypassingCache(read: ItemRead): void {
     const leaseLost = (): void => this.leaseLost(read);
     const ask = (at: Position): void => {
       const onAnswer = this.leased.whileHeld(this.#answerHandler(read, {}), leaseLost);
@@ -217,7 +217,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     });
   }
 
-  show(read: ItemRead, content: ItemReadResult, source: Source): void {
+  show(read: ItemRead, content: ItemReadResult, source: ValueSource): void {
     if (isRenamed(read, content)) return this.leaseLost(read);
     const tookMs = this.#services.now() - read.http.startedMs;
     const tierTimes = source === "catalog" ? { catalogMs: tookMs } : { orderMs: tookMs };

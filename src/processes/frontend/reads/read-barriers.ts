@@ -46,7 +46,7 @@ export class ReadBarriers implements LeaderBarriers {
     this.#waiting = [];
     this.#inFlight = readers;
     const deadlineMs = readers.reduce(
-      (least, reader) => Math.min(least, reader.deadlineMs),
+      (earliest, reader) => Math.min(earliest, reader.deadlineMs),
       Number.POSITIVE_INFINITY,
     );
     this.#replicas.ask({ kind: "position" }, { kind: "latest" }, "leader", deadlineMs, (found) => {
@@ -55,8 +55,8 @@ export class ReadBarriers implements LeaderBarriers {
       const at = found.kind === "rows" ? found.position : undefined;
       // If the barrier failed at its deadline, readers with time left wait for the next one. If it failed earlier, all fail.
       const expired = at === undefined && nowMs >= deadlineMs;
-      const left = readers.filter((reader) => expired && reader.deadlineMs > nowMs);
-      if (left.length > 0) this.#waiting = [...left, ...this.#waiting];
+      const retrying = readers.filter((reader) => expired && reader.deadlineMs > nowMs);
+      if (retrying.length > 0) this.#waiting = [...retrying, ...this.#waiting];
       for (const { then, deadlineMs: untilMs } of readers) if (!expired || untilMs <= nowMs) then(at);
       if (this.#waiting.length > 0) this.#replicas.requestFlush();
     });

@@ -8,7 +8,7 @@ import { toystore } from "../../../api/dialects/toystore.ts";
 import { until, type World, worldFor } from "../testing/fake-world.test-support.ts";
 
 /** The replies to the same request: first through Node's server, then directly where that is possible. */
-async function repeated({ port }: World, request: string, times: number): Promise<readonly string[]> {
+async function repeatRequest({ port }: World, request: string, times: number): Promise<readonly string[]> {
   const replies: string[] = [];
   let text = "";
   const open = (): Socket =>
@@ -66,7 +66,7 @@ test("orders get the same replies as through Node's server", async (t) => {
   ];
   for (const request of requests) {
     // The client writes UTF-8, so the text must be sent as such.
-    const [first = "", ...later] = await repeated(world, request, 3);
+    const [first = "", ...later] = await repeatRequest(world, request, 3);
     for (const reply of later) assert.equal(comparable(reply), comparable(first), request);
   }
 });
@@ -78,7 +78,7 @@ test("an order with an idempotency key is placed once, whichever path its retrie
     '{"name":"FishCo","quantity":1}',
     "Content-Type: application/json\r\nIdempotency-Key: mine\r\n",
   );
-  const replies = await repeated(world, request, 3);
+  const replies = await repeatRequest(world, request, 3);
   assert.equal(world.market.orders.length, before + 1);
   assert.deepEqual(
     replies.map((reply) => reply.includes("idempotent-replayed: true")),
@@ -95,7 +95,7 @@ test("cached reads get the same replies as through Node's server", async (t) => 
     let hit = false;
     while (!hit) hit = (await world.get(path)).headers.get("x-cache") === "hit";
     const get = `GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`;
-    const [first = "", ...later] = await repeated(world, get, 3);
+    const [first = "", ...later] = await repeatRequest(world, get, 3);
     assert.match(first, /x-cache: hit/);
     for (const reply of later) assert.equal(comparable(reply), comparable(first));
   }
@@ -119,7 +119,7 @@ test("holds and pages of allowed origins get the same replies as through Node's 
     [order("", "", confirm), 404, false],
     [order("", "Origin: http://c\r\n", confirm), 415, false],
   ] as const) {
-    const [throughNode = "", direct = ""] = await repeated(world, request, 2);
+    const [throughNode = "", direct = ""] = await repeatRequest(world, request, 2);
     assert.match(direct, new RegExp(`^HTTP/1.1 ${status} `), request);
     assert.equal(direct.includes("access-control-allow-origin: http://b"), isAllowed);
     assert.deepEqual(sorted(direct), sorted(throughNode));
@@ -130,7 +130,7 @@ test("a dialect's requests are translated, and the API's are still answered dire
   const world = await worldFor(t, { dialect: "asterix" });
   const one = '{"name":"FishCo","quantity":1,"type":"buy"}';
   for (const path of ["/orders", "/orders/", "/api/orders"]) {
-    const [first = "", second = ""] = await repeated(world, order(one, undefined, path), 2);
+    const [first = "", second = ""] = await repeatRequest(world, order(one, undefined, path), 2);
     assert.equal(comparable(second), comparable(first));
     assert.match(second, /^HTTP.1.1 200/);
   }

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import {
   acknowledged,
-  fateOf,
   shareWorld,
+  statusAndReason,
   stocks,
   under,
   type World,
@@ -63,7 +63,11 @@ describe("a front-end", () => {
     assert.equal((await world.get("/stocks/1")).body.data.quantity, before);
     assert.equal((await world.get("/orders/0")).status, 200);
     for (const number of ["00", "000", "%300", "007"]) {
-      assert.deepEqual(fateOf(await world.get(`/orders/${number}`)), [404, "order-not-found"], number);
+      assert.deepEqual(
+        statusAndReason(await world.get(`/orders/${number}`)),
+        [404, "order-not-found"],
+        number,
+      );
       assert.equal((await world.post(`/orders/${number}/cancel`, {})).status, 404, number);
     }
     for (const number of ["+1", "%201", "1e0", "1.0", "-1"])
@@ -96,7 +100,10 @@ describe("a front-end", () => {
     const lines = [{ sku }, { name: "pen" }].map((item) => ({ ...item, quantity: 1 }));
     assert.equal((await world.post("/orders", { lines })).body.data.lines.length, 2);
     assert.equal((await world.post("/orders", { sku: "0", quantity: 1 })).status, 404);
-    assert.deepEqual(fateOf(await world.post("/stocks", { ...pen, name: "Other" })), [409, "sku-taken"]);
+    assert.deepEqual(statusAndReason(await world.post("/stocks", { ...pen, name: "Other" })), [
+      409,
+      "sku-taken",
+    ]);
     assert.equal((await world.get("/stocks/Pen")).body.data.quantity, 5);
   });
 
@@ -106,7 +113,7 @@ describe("a front-end", () => {
     assert.equal(first.status, 200);
     const others = [[fish, fish], [{ ...fish, quantity: 2 }]];
     for (const orders of others)
-      assert.deepEqual(fateOf(await send("/orders/batch", { orders }, "batch-1")), [
+      assert.deepEqual(statusAndReason(await send("/orders/batch", { orders }, "batch-1")), [
         422,
         "idempotency-key-reused",
       ]);
@@ -127,7 +134,7 @@ describe("a front-end", () => {
     const replayed = [first, again].map(({ headers }) => headers.get("idempotent-replayed"));
     assert.deepEqual(replayed, [null, "true"]);
     const other = await world.post("/orders", { ...fish, quantity: 2 }, under("my-key"));
-    assert.deepEqual(fateOf(other), [422, "idempotency-key-reused"]);
+    assert.deepEqual(statusAndReason(other), [422, "idempotency-key-reused"]);
   });
 
   test("replays a refusal for the same idempotency key, even if there is enough stock by then", async () => {
@@ -160,12 +167,12 @@ describe("a front-end", () => {
     assert.equal(twice.again.headers.get("idempotent-replayed"), "true");
     assert.deepEqual(twice.again.body, twice.first.body);
     const batch = await world.post("/orders/batch", fishes, under(twice.key));
-    assert.deepEqual(fateOf(batch), [422, "idempotency-key-reused"]);
+    assert.deepEqual(statusAndReason(batch), [422, "idempotency-key-reused"]);
     assert.equal((await world.post("/orders", fish, under("bz-1-1-00000000"))).status, 400);
     const key = (await world.post("/orders", fish)).headers.get("idempotency-key") ?? "";
     await acknowledged(world, key);
     const late = await world.post("/orders", fish, under(key));
-    assert.deepEqual(fateOf(late), [422, "idempotency-key-expired"]);
+    assert.deepEqual(statusAndReason(late), [422, "idempotency-key-expired"]);
   });
 
   test("uses the same field names for an order's number in every reply", async () => {
@@ -220,7 +227,7 @@ describe("a front-end", () => {
     const again = await world.post("/stocks", item, under("add-1"));
     assert.deepEqual(again.body, added.body);
     assert.equal(again.headers.get("idempotent-replayed"), "true");
-    assert.deepEqual(fateOf(await world.post("/stocks", item)), [409, "name-taken"]);
+    assert.deepEqual(statusAndReason(await world.post("/stocks", item)), [409, "name-taken"]);
     assert.deepEqual((await world.get(`/stocks/${encodeURIComponent(item.name)}`)).body, added.body);
     assert.deepEqual((await world.get("/stocks?topic=WOODS")).body.list, [added.body.data]);
   });
@@ -230,7 +237,7 @@ describe("a front-end", () => {
     const added = await world.post("/stocks", item);
     assert.equal(added.body.data.name, "Чай с лимоном");
     for (const name of ["Чай с лимоном", "\tЧай с  лимоном", item.name])
-      assert.deepEqual(fateOf(await world.post("/stocks", { ...item, name })), [409, "name-taken"]);
+      assert.deepEqual(statusAndReason(await world.post("/stocks", { ...item, name })), [409, "name-taken"]);
     const hidden = await world.post("/stocks", { ...item, name: "Fish\u200bCo" });
     assert.equal(hidden.status, 400);
     assert.match(hidden.body.error?.message ?? "", /U\+200B ZERO WIDTH SPACE/);
@@ -309,10 +316,10 @@ describe("a front-end with a token", () => {
     const item = { name: "new", priceMinor: 1, quantity: 1 };
     for (const path of ["/orders", "/api/orders"]) {
       const none = await world.get(path);
-      assert.deepEqual(fateOf(none), [401, "unauthorized"]);
+      assert.deepEqual(statusAndReason(none), [401, "unauthorized"]);
       assert.equal(none.headers.get("www-authenticate"), 'Bearer realm="bazaar"');
       const wrong = await world.get(path, { headers: { authorization: "Bearer open" } });
-      assert.deepEqual(fateOf(wrong), [401, "invalid-token"]);
+      assert.deepEqual(statusAndReason(wrong), [401, "invalid-token"]);
       assert.equal(wrong.headers.get("www-authenticate"), 'Bearer realm="bazaar", error="invalid_token"');
       assert.equal((await world.get(path, { headers: bearer })).status, 200);
     }
@@ -353,9 +360,9 @@ describe("a front-end with a token", () => {
     const { length } = world.market.orders;
     for (const path of ["/orders", "/api/orders?"]) {
       for (const order of [sell, lines])
-        assert.deepEqual(fateOf(await world.post(path, order)), [401, "unauthorized"]);
+        assert.deepEqual(statusAndReason(await world.post(path, order)), [401, "unauthorized"]);
       const wrong = await world.post(path, sell, { authorization: "Bearer open" });
-      assert.deepEqual(fateOf(wrong), [401, "invalid-token"]);
+      assert.deepEqual(statusAndReason(wrong), [401, "invalid-token"]);
     }
     assert.equal((await world.post("/orders/batch", { orders: [fish, sell] })).status, 401);
     assert.equal(world.market.orders.length, length, "nothing of it happened");

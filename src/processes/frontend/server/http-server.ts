@@ -104,8 +104,8 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
   return openHttpListener({ address, connections, tls, keepAliveMs, answer, answerDirectly, refuse, now });
 }
 
-/** The start page shows the processes, as `/cluster` does. */
-const pages = allowScopesOrOpenMarket("read");
+/** Who may see the processes on the start page: the same callers as for `/cluster`. */
+const clusterStatusReaders = allowScopesOrOpenMarket("read");
 
 function createServe({ gate, answerUnknownPath, fatal }: HttpOptions, router: Router): Serve {
   const answerUnrouted = (http: NodeHttpContext, method: string | undefined, path: string): void => {
@@ -116,7 +116,7 @@ function createServe({ gate, answerUnknownPath, fatal }: HttpOptions, router: Ro
       return answerUnknownPath(
         http,
         path.replace(/^\/api(?=\/)/, ""),
-        http.caller.lacks(pages) === undefined,
+        http.caller.lacks(clusterStatusReaders) === undefined,
       );
     const refusal = problem("method-not-allowed", `${method} is not allowed here; use ${allow}.`);
     return respondProblem(http, refusal, ["allow", allow]);
@@ -127,7 +127,10 @@ function createServe({ gate, answerUnknownPath, fatal }: HttpOptions, router: Ro
     try {
       found = router.find(method, path);
     } catch {
-      return respondProblem(http, malformed(`the path has a malformed %-escape: ${describeValue(url)}`));
+      return respondProblem(
+        http,
+        malformed(`the path has a malformed %-escape in ${describeValue(url)}; escape a percent sign as %25`),
+      );
     }
     if (found === undefined) return admit(gate, http, visitors, () => answerUnrouted(http, method, path));
     const { route, segment } = found;

@@ -16,11 +16,11 @@ import type { Replicas } from "../backends/replicas.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
 import type { ClientConnections } from "../connections/client-connections.ts";
 
-function byLabel(name: MetricName, label: string, values: Readonly<Record<string, number>>): Sample[] {
+function samplesByLabel(name: MetricName, label: string, values: Readonly<Record<string, number>>): Sample[] {
   return Object.entries(values).map(([key, value]) => ({ name, labels: { [label]: key }, value }));
 }
 
-function byOutcome(
+function samplesByOutcome(
   { name, done: label = "done" }: ChangeCounter,
   { done, ...others }: ChangeCounts,
 ): FeatureSample[] {
@@ -36,52 +36,56 @@ const withFamily = (sample: FeatureSample): Sample => ({
   family: present(featureMetrics[sample.name], `the description of ${sample.name}`),
 });
 
-function ofRoute(route: string, durations: DurationHistogram): Sample {
+function routeDurationSample(route: string, durations: DurationHistogram): Sample {
   return { name: "bazaar_http_request_duration_seconds", labels: { route }, value: durations.counts() };
 }
 
-function ofCertificate({ cert }: Certificate): Sample {
+function certificateSample({ cert }: Certificate): Sample {
   const { X509Certificate } = process.getBuiltinModule("node:crypto");
   const leftMs = new X509Certificate(cert).validToDate.getTime() - Date.now();
   return { name: "bazaar_certificate_left_seconds", value: Math.floor(leftMs / 1_000) };
 }
 
-const nameOf = (route: MeteredRoute | undefined): string =>
+const routeLabel = (route: MeteredRoute | undefined): string =>
   route === undefined ? "none" : `${route.method} ${route.path}`;
 
-interface MeasuredParts {
+interface MetricSources {
   readonly metrics: Metrics;
   readonly replicas: Replicas;
   readonly leased: Pick<LeasedReads<unknown, unknown>, "waiting" | "cache" | "holds">;
   readonly connections: ClientConnections;
-  readonly ofFeatures: readonly FeatureSample[];
+  readonly featureSamples: readonly FeatureSample[];
   readonly certificate?: Certificate | undefined;
   now(): number;
 }
 
-export function metricSamples(parts: MeasuredParts): readonly Sample[] {
-  const { metrics, replicas, leased, connections, now } = parts;
+export function metricSamples(sources: MetricSources): readonly Sample[] {
+  const { metrics, replicas, leased, connections, now } = sources;
   const { hits, misses, bypasses, lapses } = metrics.cache;
-  const outcomes = Array.from(metrics.changes).flatMap(([counter, counts]) => byOutcome(counter, counts));
+  const outcomes = Array.from(metrics.changes).flatMap(([counter, counts]) =>
+    samplesByOutcome(counter, counts),
+  );
   return [
     { name: "bazaar_leader_known", value: replicas.leader === undefined ? 0 : 1 },
     { name: "bazaar_term", value: replicas.leader?.term ?? 0 },
-    ...[...outcomes, ...parts.ofFeatures].map(withFamily),
-    ...byLabel("bazaar_errors_total", "reason", metrics.errors),
+    ...[...outcomes, ...sources.featureSamples].map(withFamily),
+    ...samplesByLabel("bazaar_errors_total", "reason", metrics.errors),
     { name: "bazaar_rejected_total", value: metrics.rejected },
     { name: "bazaar_partial_body_bytes", value: metrics.bodies.partialBytes },
     { name: "bazaar_unread_reply_bytes", value: metrics.replies.unreadBytes },
-    ...(parts.certificate === undefined ? [] : [ofCertificate(parts.certificate)]),
+    ...(sources.certificate === undefined ? [] : [certificateSample(sources.certificate)]),
     { name: "bazaar_connections", value: connections.open },
     { name: "bazaar_connections_max", value: connections.max },
     { name: "bazaar_connections_evicted_total", value: connections.evictions },
     { name: "bazaar_connections_refused_total", value: connections.refusals },
-    ofRoute("cached", metrics.cachedReplies),
-    ...Array.from(metrics.durations, ([route, durations]) => ofRoute(nameOf(route), durations)),
+    routeDurationSample("cached", metrics.cachedReplies),
+    ...Array.from(metrics.durations, ([route, durations]) =>
+      routeDurationSample(routeLabel(route), durations),
+    ),
     { name: "bazaar_orders_pending", value: replicas.pendingOrders },
     { name: "bazaar_orders_resent_total", value: replicas.resends },
-    ...byLabel("bazaar_reads_total", "outcome", metrics.reads),
-    ...byLabel("bazaar_cache_reads_total", "cache", { hit: hits, miss: misses, bypass: bypasses }),
+    ...samplesByLabel("bazaar_reads_total", "outcome", metrics.reads),
+    ...samplesByLabel("bazaar_cache_reads_total", "cache", { hit: hits, miss: misses, bypass: bypasses }),
     { name: "bazaar_reads_pending", value: replicas.pendingReads },
     { name: "bazaar_reads_parked", value: leased.waiting },
     { name: "bazaar_cache_entries", value: leased.cache.entries },

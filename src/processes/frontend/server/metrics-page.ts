@@ -1,20 +1,20 @@
 /**
  * Renders the metrics of all processes as one page in Prometheus' text format. So there is one address to
- * scrape, whatever processes there are and wherever they listen. The label `process` says whose each series
- * is.
+ * scrape, whatever processes there are and wherever they listen. The label `process` names the process that
+ * each series belongs to.
  *
- * Written by hand, because the client libraries are registries for the metrics of one process: see
+ * No client library is used, because those libraries keep the metrics of only one process: see
  * docs/design/decisions.md.
  */
 import { type DurationCounts, durationBounds } from "../../../lib/duration-histogram.ts";
 import type { Family } from "../../../lib/metric.ts";
 import { metricFamilies, type ProcessMetrics } from "../../../protocol/metrics.ts";
 
-export const metricsType = "text/plain; version=0.0.4; charset=utf-8";
+export const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
 const escapes: Readonly<Record<string, string>> = { "\\": "\\\\", '"': '\\"', "\n": "\\n" };
 
-function label([name, value]: readonly [string, string]): string {
+function formatLabel([name, value]: readonly [string, string]): string {
   return `${name}="${value.replace(/[\\"\n]/g, (character) => escapes[character] ?? character)}"`;
 }
 
@@ -38,7 +38,7 @@ export function renderMetrics(processes: readonly ProcessMetrics[]): string {
       const lines = series.get(name) ?? [];
       series.set(name, lines);
       const all = Object.entries({ process, role, ...labels })
-        .map(label)
+        .map(formatLabel)
         .join(",");
       if (typeof value === "number") lines.push(`${name}{${all}} ${value}`);
       else lines.push(...histogramLines(name, all, value));

@@ -28,7 +28,7 @@ import {
 } from "../../../api/http/schemas/replies.ts";
 import type { ProcessHost } from "../../../protocol/process.ts";
 import type { HtmlPages, Page } from "../../../ui/manual/html-pages.ts";
-import { metricsType, renderMetrics } from "./metrics-page.ts";
+import { metricsContentType, renderMetrics } from "./metrics-page.ts";
 
 export interface Operations {
   /** The supervisor, which reports on all processes. */
@@ -44,7 +44,7 @@ export interface Operations {
 }
 
 const supervisorUnavailable = problem("unavailable", "The supervisor does not answer. Try again shortly.");
-const draining = problem("unavailable", "This host is draining. Use another one.");
+const hostDraining = problem("unavailable", "This host is draining. Send requests to another host.");
 const leaderStalled = problem(
   "unavailable",
   "The leader cannot write to the log, for example because disks are full. `bazaar status` says why.",
@@ -55,7 +55,7 @@ const notInstalled = problem(
 );
 
 /** Removes the fields that contain paths, addresses and log lines, because anybody may read `/cluster`. */
-const withoutPrivateTexts = (name: string, value: unknown): unknown =>
+const omitPrivateFields = (name: string, value: unknown): unknown =>
   [
     "failure",
     "crashing",
@@ -115,7 +115,7 @@ const clusterReply = namedSchema(
   }),
 );
 
-const health = data(reply({ status: string }));
+const healthReply = data(reply({ status: string }));
 
 export const operationRoutes: readonly Route<Operations>[] = [
   route("GET /leader", {
@@ -141,7 +141,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     errors: ["unavailable"],
     handle({ http }, { supervisor }: Operations) {
       supervisor.cluster().then(
-        (cluster) => respondData(http, JSON.stringify(cluster, withoutPrivateTexts)),
+        (cluster) => respondData(http, JSON.stringify(cluster, omitPrivateFields)),
         () => respondProblem(http, supervisorUnavailable),
       );
     },
@@ -149,18 +149,18 @@ export const operationRoutes: readonly Route<Operations>[] = [
   route("GET /livez", {
     summary: "Whether the process runs.",
     allow: allowEverybody,
-    reply: health,
+    reply: healthReply,
     handle: ({ http }) => respondData(http, `{"status":"live"}`),
   }),
   route("GET /readyz", {
     summary:
-      "Whether it can take orders now: it has a session, a leader is known that commits, and its host is not draining.",
+      "Whether this front-end can take orders now: it has a session, it knows a leader that can commit, and its host is not draining.",
     allow: allowEverybody,
-    reply: health,
+    reply: healthReply,
     errors: ["unavailable"],
     handle({ http, context: { replicas, sessionKeeper } }, { isStopping, isDraining }: Operations) {
       if (isStopping()) respondProblem(http, problem("unavailable", "The front-end is stopping."));
-      else if (isDraining()) respondProblem(http, draining);
+      else if (isDraining()) respondProblem(http, hostDraining);
       else if (sessionKeeper.session === undefined) respondProblem(http, stillStartingProblem);
       else if (replicas.leader === undefined) respondProblem(http, noLeader.withoutKey);
       else if (replicas.isLeaderStalled) respondProblem(http, leaderStalled);
@@ -174,7 +174,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     errors: ["unavailable"],
     handle({ http }, { supervisor }: Operations) {
       supervisor.metrics().then(
-        (processes) => respond(http, 200, renderMetrics(processes), [], metricsType),
+        (processes) => respond(http, 200, renderMetrics(processes), [], metricsContentType),
         () => respondProblem(http, supervisorUnavailable),
       );
     },
@@ -192,7 +192,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     },
   }),
   route("GET /openapi.html", {
-    summary: "The same as a page, on which requests can be sent.",
+    summary: "The API's description as a web page, from which requests can be sent.",
     allow: visitors,
     reply: { "text/html": string },
     errors: ["not-found"],
@@ -215,8 +215,8 @@ export function answerUnknownPath(
   showsProcesses: boolean,
 ): void {
   const notFound = problem("not-found", `There is nothing at ${describeValue(path)}. See /openapi.json.`);
-  const reads = http.request.method === "GET" || http.request.method === "HEAD";
-  if (!reads || !isBrowser(http)) return respondProblem(http, notFound);
+  const isRead = http.request.method === "GET" || http.request.method === "HEAD";
+  if (!isRead || !isBrowser(http)) return respondProblem(http, notFound);
   return void htmlPages()
     .then(({ pageAt }) => pageAt(path, { resource, supervisor: showsProcesses ? supervisor : undefined }))
     .then(

@@ -16,7 +16,7 @@ const world = shareWorld({
 });
 
 /** The parts of a reply that vary between calls, or depend on the length of the path. */
-const varying =
+const varyingParts =
   /^(date|server-timing|x-cache|bazaar-position|idempotency-key|content-length): .*$|"(number|order_number|transaction_number|at)":\d+|"secret":"\w+"|text of \d+ characters/gim;
 
 const json = "Content-Type: application/json";
@@ -62,7 +62,7 @@ test("a call gets the same reply under every spelling of its path", async () => 
       const head = `${method} ${spelling} HTTP/1.1\r\nHost: a\r\nConnection: close\r\n${header}\r\n`;
       const answer = await raw(world.port, `${head}Content-Length: ${body.length}\r\n\r\n${body}`);
       assert.match(answer, new RegExp(`^HTTP/1\\.1 ${status} `), `${method} ${spelling}`);
-      answers.add(answer.replace(varying, ""));
+      answers.add(answer.replace(varyingParts, ""));
     }
     assert.equal(answers.size, 1, [...answers].join("\n"));
   }

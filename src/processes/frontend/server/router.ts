@@ -9,7 +9,7 @@ import type { RouteContext } from "../../../api/http/route-context.ts";
 
 /** A route as one front-end serves it. Its path uses the market's resource name for items. */
 export interface ServedRoute extends Pick<Route, "method" | "path" | "allow" | "isDirect" | "since"> {
-  readonly isOfItems: boolean;
+  readonly isItemRoute: boolean;
   /** Only a direct route may be given a `BufferedHttpContext`. See `Route.serve` for the other arguments. */
   handle(http: NodeHttpContext | BufferedHttpContext, segment: string, query: string): void;
 }
@@ -24,7 +24,7 @@ export function serveRoute(
   return {
     ...route,
     path: route.path.replace("{items}", resource),
-    isOfItems: route.path.includes("{items}"),
+    isItemRoute: route.path.includes("{items}"),
     handle: (http, segment, query) =>
       route.serve(http as NodeHttpContext, segment, query, context, part as never),
   };
@@ -37,20 +37,20 @@ export interface RouteMatch {
 }
 
 /** Returns a path segment, counted from the end: -1 is the last segment, -2 the one before it. */
-function partAt(path: string, place: number): string {
+function segmentFromEnd(path: string, place: number): string {
   let end = path.length;
   for (let i = -1; i > place; i--) end = path.lastIndexOf("/", end - 1);
   return path.slice(path.lastIndexOf("/", end - 1) + 1, end);
 }
 
 /** Routes added in this rules version or later give way to the item routes if their first segment equals the items' resource name. */
-const yieldingSince = 6;
+const yieldsToItemsSince = 6;
 
 const directUrlsMax = 1_000;
 /** A path whose parts are written as by `encodeURIComponent`. A sale's name may have any characters. */
-const usualPath = /^(?:\/[\w.!~*'()%-]+)+$/;
+const canonicalPathPattern = /^(?:\/[\w.!~*'()%-]+)+$/;
 
-const firstPart = (path: string): string | undefined => path.split("/")[1];
+const firstSegment = (path: string): string | undefined => path.split("/")[1];
 
 export class Router {
   readonly #table: readonly {
@@ -61,7 +61,7 @@ export class Router {
   }[];
 
   /** A cache of recently matched direct routes, keyed by URL. */
-  readonly #direct = new Map<string, RouteMatch>();
+  readonly #directMatches = new Map<string, RouteMatch>();
 
   constructor(routes: readonly ServedRoute[]) {
     const entry = (route: ServedRoute, prefix: string, path = route.path) => {
@@ -70,17 +70,18 @@ export class Router {
       const pattern = new RegExp(`^(?:/api)?${prefix}${path.replace(/:\w+/, "[^/]*")}$`);
       return { route, pattern, parameterAt: parameter === -1 ? 0 : parameter - parts.length };
     };
-    const ofItems = routes.filter(({ isOfItems }) => isOfItems);
-    const others = routes.filter(({ isOfItems }) => !isOfItems);
+    const itemRoutes = routes.filter(({ isItemRoute }) => isItemRoute);
+    const others = routes.filter(({ isItemRoute }) => !isItemRoute);
     const isTaken = ({ path }: ServedRoute): boolean =>
-      others.some((other) => firstPart(other.path) === firstPart(path));
+      others.some((other) => firstSegment(other.path) === firstSegment(path));
     // If the items are called keys, `DELETE /keys/5` must not revoke a key. Older routes stay where they were released.
     const yieldsToItems = ({ path, since = 1 }: ServedRoute): boolean =>
-      since >= yieldingSince && ofItems.some((route) => firstPart(route.path) === firstPart(path));
+      since >= yieldsToItemsSince &&
+      itemRoutes.some((route) => firstSegment(route.path) === firstSegment(path));
     this.#table = [
-      ...[...ofItems, ...others.filter((route) => !yieldsToItems(route))].map((route) => entry(route, "")),
-      ...[...others, ...ofItems.filter((route) => !isTaken(route))].map((route) => entry(route, "/-")),
-      ...ofItems.map((route) => entry(route, "/-", route.path.replace(/^\/\w+/, "/items"))),
+      ...[...itemRoutes, ...others.filter((route) => !yieldsToItems(route))].map((route) => entry(route, "")),
+      ...[...others, ...itemRoutes.filter((route) => !isTaken(route))].map((route) => entry(route, "/-")),
+      ...itemRoutes.map((route) => entry(route, "/-", route.path.replace(/^\/\w+/, "/items"))),
     ];
   }
 
@@ -93,13 +94,13 @@ export class Router {
     const found = this.#table.find(({ route, pattern }) => route.method === method && pattern.test(decoded));
     if (found === undefined) return undefined;
     const { route, parameterAt } = found;
-    return { route, segment: parameterAt === 0 ? "" : partAt(path, parameterAt) };
+    return { route, segment: parameterAt === 0 ? "" : segmentFromEnd(path, parameterAt) };
   }
 
   /** The route of a `POST`, if it is direct and the URL is spelt in the usual way. */
   findDirect(url: string): RouteMatch | undefined {
-    const known = this.#direct.get(url);
-    if (known !== undefined || !usualPath.test(url)) return known;
+    const known = this.#directMatches.get(url);
+    if (known !== undefined || !canonicalPathPattern.test(url)) return known;
     let found: RouteMatch | undefined;
     try {
       found = this.find("POST", url);
@@ -108,8 +109,8 @@ export class Router {
       return undefined;
     }
     if (found?.route.isDirect !== true) return undefined;
-    if (this.#direct.size >= directUrlsMax) this.#direct.clear();
-    this.#direct.set(url, found);
+    if (this.#directMatches.size >= directUrlsMax) this.#directMatches.clear();
+    this.#directMatches.set(url, found);
     return found;
   }
 

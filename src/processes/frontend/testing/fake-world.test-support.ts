@@ -257,7 +257,7 @@ export function post(url: string, body: unknown, headers: Record<string, string>
 export const under = (key: string): Record<string, string> => ({ "idempotency-key": key });
 
 /** The reply's status, and the reason of its error. */
-export const fateOf = ({ status, body }: Answer): readonly [number, string | undefined] => [
+export const statusAndReason = ({ status, body }: Answer): readonly [number, string | undefined] => [
   status,
   body.error?.reason,
 ];

@@ -10,6 +10,6 @@ export function step<const Kind extends string, Fields extends object = object>(
 }
 
 /** Gives a step its weight in `fc.oneof`. */
-export function often<T>(weight: number, arbitrary: fc.Arbitrary<T>) {
+export function weighted<T>(weight: number, arbitrary: fc.Arbitrary<T>) {
   return { weight, arbitrary };
 }

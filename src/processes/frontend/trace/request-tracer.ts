@@ -7,13 +7,13 @@ import type { ItemReadResult } from "../../../api/http/reads/item-read.ts";
 import type { LoggedRequest } from "../../../api/http/request/access-log.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { ProcessHost, RequestRecord } from "../../../protocol/process.ts";
-import { excerpt, type Found, type TracedRequest, traceId } from "../../../protocol/request-events.ts";
+import { excerpt, type ReadSummary, type TracedRequest, traceId } from "../../../protocol/request-events.ts";
 import {
   type CachedValue,
   type CacheKey,
   type CacheObserver,
-  publicMark,
-  type Slot,
+  type CacheSlot,
+  publicPagePrefix,
 } from "../cache/reply-cache.ts";
 
 /** After a quiet time, `burst` requests in a row are traced. Under load, `perSecond` of them are. */
@@ -37,12 +37,12 @@ function createSampler(now: () => number): () => boolean {
 }
 
 /** The topic is taken from a row, so that it is the market's text and not the client's. */
-function foundIn({ key, content: { rows } }: CachedValue): Found {
+function summaryOf({ key, content: { rows } }: CachedValue): ReadSummary {
   const [row] = rows;
   if (typeof key === "number" && row !== undefined) return { name: row.name, quantity: row.quantity };
   return {
     listed: rows.length,
-    topic: row?.topic && `${key}`.replace(publicMark, "") === row.topic ? row.topic : undefined,
+    topic: row?.topic && `${key}`.replace(publicPagePrefix, "") === row.topic ? row.topic : undefined,
   };
 }
 
@@ -53,7 +53,7 @@ export interface RequestTracerHost {
   now(): number;
   /** Whether a traced request waits for the leader. */
   hasTracedCommands(): boolean;
-  cachedAt(url: string): Pick<Slot<unknown>, "key" | "content"> | undefined;
+  cachedAt(url: string): Pick<CacheSlot<unknown>, "key" | "content"> | undefined;
 }
 
 export class RequestTracer implements CacheObserver {
@@ -112,12 +112,12 @@ export class RequestTracer implements CacheObserver {
     key: CacheKey | undefined,
     content: ItemReadResult,
   ): void {
-    const found = key === undefined ? undefined : foundIn({ key, content });
+    const found = key === undefined ? undefined : summaryOf({ key, content });
     if (cache === "hit") return trace.step({ kind: "items-read", cache, found });
     trace.step({ kind: "items-read", cache, found, from: content.from });
     const evicted = this.#evicted.get(content);
     this.#evicted.delete(content);
-    return evicted && trace.step({ kind: "cache-evicted", replies: excerpt(evicted, foundIn) });
+    return evicted && trace.step({ kind: "cache-evicted", replies: excerpt(evicted, summaryOf) });
   }
 
   evicted(values: readonly CachedValue[], by: ItemReadResult): void {
@@ -128,12 +128,12 @@ export class RequestTracer implements CacheObserver {
     // The entry may also hold a request that another front-end traces.
     if (!this.#host.hasTracedCommands() && !this.#samplesCacheChange()) return;
     this.#invalidatedAt = position;
-    this.#host.process.emit({ kind: "cache-invalidated", position, replies: excerpt(values, foundIn) });
+    this.#host.process.emit({ kind: "cache-invalidated", position, replies: excerpt(values, summaryOf) });
   }
 
   refilled(position: Position, values: readonly CachedValue[]): void {
     if (position === this.#invalidatedAt)
-      this.#host.process.emit({ kind: "cache-refilled", position, replies: excerpt(values, foundIn) });
+      this.#host.process.emit({ kind: "cache-refilled", position, replies: excerpt(values, summaryOf) });
   }
 
   emptied(): void {

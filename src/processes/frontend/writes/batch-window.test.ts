@@ -11,7 +11,7 @@ import { BatchWindow, type BatchWindowHost, estimateWork } from "./batch-window.
 const { windowWork, partWork } = batchLimits;
 type Bodies = ReturnType<BatchWindowHost["waitingBodies"]>;
 
-const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** A window with a clock that the test sets. */
 function createWindow(waiting: Bodies = []) {
@@ -38,7 +38,7 @@ async function submitParts(
     void window.reserve(work).then(() => {
       entered = true;
     });
-    for (await settled(); !entered; await settled()) {
+    for (await nextTurn(); !entered; await nextTurn()) {
       clock.nowMs += 1;
       window.tick(clock.nowMs);
     }
@@ -61,16 +61,16 @@ test("batches take turns submitting parts until the window is full, and continue
   enter("b", windowWork / 2);
   enter("c", windowWork / 2);
   enter("d", 1);
-  await settled();
+  await nextTurn();
   assert.deepEqual(entered, ["a"]);
   window.release(batch, 1);
-  await settled();
+  await nextTurn();
   assert.deepEqual(entered, ["a", "b"]);
   window.release(batch, windowWork - 1);
-  await settled();
+  await nextTurn();
   assert.deepEqual(entered, ["a", "b", "c"]);
   window.release(batch, windowWork / 2);
-  await settled();
+  await nextTurn();
   assert.deepEqual(entered, ["a", "b", "c", "d"]);
 });
 
@@ -103,15 +103,15 @@ test("batch throttling stops when single writes stop", async () => {
   const enter = (): void => void window.reserve(partWork).then(() => entered++);
   enter();
   enter();
-  await settled();
+  await nextTurn();
   assert.equal(entered, 1);
   clock.nowMs = pacingLimits.activeMs;
   window.tick(clock.nowMs);
-  await settled();
+  await nextTurn();
   assert.equal(entered, 2);
   window.release(batch, partWork);
   enter();
-  await settled();
+  await nextTurn();
   assert.equal(entered, 3);
 });
 

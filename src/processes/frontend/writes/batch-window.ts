@@ -39,7 +39,7 @@ export class BatchWindow implements BatchScheduler {
   readonly #batches = new Set<AdmittedBatch>();
   readonly #waiting: { readonly work: number; readonly admit: () => void }[] = [];
   #hurriesUntilMs = 0;
-  #unansweredMs = Number.NEGATIVE_INFINITY;
+  #lastUnansweredMs = Number.NEGATIVE_INFINITY;
 
   constructor(host: BatchWindowHost) {
     this.#host = host;
@@ -59,19 +59,19 @@ export class BatchWindow implements BatchScheduler {
   }
 
   get partWork(): number {
-    return this.#takesSmallSteps ? batchLimits.partWork / 2 : batchLimits.partWork;
+    return this.#isThrottled ? batchLimits.partWork / 2 : batchLimits.partWork;
   }
 
   readonly pause = (): Promise<void> =>
-    this.#takesSmallSteps ? setTimeout(pacingLimits.untimedPauseMs) : setImmediate();
+    this.#isThrottled ? setTimeout(pacingLimits.untimedPauseMs) : setImmediate();
 
-  get #takesSmallSteps(): boolean {
+  get #isThrottled(): boolean {
     const nowMs = this.#host.now();
     return nowMs >= this.#hurriesUntilMs && this.#host.changeMonitor.isContended(nowMs);
   }
 
   deadline(startedMs: number, turnMs: number): number {
-    return deadlineOf(startedMs, this.#unansweredMs >= startedMs ? startedMs : turnMs);
+    return deadlineOf(startedMs, this.#lastUnansweredMs >= startedMs ? startedMs : turnMs);
   }
 
   begin(work: number, startedMs: number, turnMs: number = startedMs): AdmittedBatch {
@@ -91,7 +91,7 @@ export class BatchWindow implements BatchScheduler {
   }
 
   markUnanswered(): void {
-    this.#unansweredMs = this.#host.now();
+    this.#lastUnansweredMs = this.#host.now();
   }
 
   end(batch: AdmittedBatch): void {

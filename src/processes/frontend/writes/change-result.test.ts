@@ -11,8 +11,8 @@ import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import {
   type Answer,
   acknowledged,
-  fateOf,
   shareWorld,
+  statusAndReason,
   under,
   until,
   worldFor,
@@ -153,7 +153,7 @@ test("a front-end reports that it knows no leader yet, and queues orders with an
       // Whether the market supports skus is not known either.
       const skus = [await get("/stocks?sku=0001"), await get("/stocks?sku=0001&consistency=stale")];
       for (const answer of [ready, ...skus]) {
-        assert.deepEqual(fateOf(answer), [503, "unavailable"]);
+        assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);
         assert.match(answer.body.error?.message ?? "", /is starting/);
       }
       assert.equal((await post("/orders", fish)).status, 503);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { chosenKeyIds } from "../../../api/http/writes/idempotency-keys.ts";
 import { encodeCommand } from "../../../app/schema.ts";
-import { fateOf, under, worldFor } from "../testing/fake-world.test-support.ts";
+import { statusAndReason, under, worldFor } from "../testing/fake-world.test-support.ts";
 
 const fish = { name: "FishCo", quantity: 1 };
 
@@ -40,7 +40,7 @@ test("answers recorded under rules version 1 are still replayed under later rule
     assert.deepEqual([again.status, again.body.data?.name], [200, item.name]);
     // Without the key, the request adds a new item, whose text is normalised or refused.
     assert.deepEqual(
-      fateOf(await world.post("/stocks", item)),
+      statusAndReason(await world.post("/stocks", item)),
       i === 0 ? [200, undefined] : [400, "malformed"],
     );
   }

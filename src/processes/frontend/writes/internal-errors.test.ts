@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
 import { IdempotencyKeys } from "../../../api/http/writes/idempotency-keys.ts";
 import { ChangeMonitor } from "../../../lib/pacing.ts";
-import { fateOf, under, until, worldFor } from "../testing/fake-world.test-support.ts";
+import { statusAndReason, under, until, worldFor } from "../testing/fake-world.test-support.ts";
 import { BatchWindow } from "./batch-window.ts";
 
 const fish = { name: "FishCo", quantity: 1 };
@@ -54,7 +54,7 @@ for (const [what, path, body, plant] of cases) {
       const fatal = catchFatal(t);
       plant(t);
       const failed = await world.post(path, body, own === undefined ? {} : under(own));
-      assert.deepEqual(fateOf(failed), [500, "internal"]);
+      assert.deepEqual(statusAndReason(failed), [500, "internal"]);
       assert.deepEqual(fatal, [bug]);
       const key = failed.headers.get("idempotency-key") ?? "";
       assert.match(key, own === undefined ? /^bz-/ : /^mine$/);

@@ -16,13 +16,13 @@ export class Session implements OpenSession {
   readonly id: SessionId;
   #next = 1;
   /** Every sequence below this number is finished or open. */
-  #below = 1;
-  /** The sequences at or above `#below` that are finished or open. */
+  #endedBelow = 1;
+  /** The sequences at or above `#endedBelow` that are finished or open. */
   readonly #ended = new Set<number>();
   readonly #open = new Set<number>();
   /** The limit in the last acknowledgement. Below it, the market keeps only what was open then. */
   #acknowledgedBelow = 1;
-  #endedSinceLast = 0;
+  #endedSinceAcknowledgement = 0;
   #acknowledgedMs: number;
 
   constructor(id: SessionId, nowMs: number) {
@@ -52,19 +52,19 @@ export class Session implements OpenSession {
   }
 
   #end(sequence: number): void {
-    if (sequence < this.#below || sequence >= this.#next) return;
-    this.#endedSinceLast++;
-    if (sequence !== this.#below) {
+    if (sequence < this.#endedBelow || sequence >= this.#next) return;
+    this.#endedSinceAcknowledgement++;
+    if (sequence !== this.#endedBelow) {
       this.#ended.add(sequence);
       return;
     }
-    this.#below++;
-    while (this.#ended.size > 0 && this.#ended.delete(this.#below)) this.#below++;
+    this.#endedBelow++;
+    while (this.#ended.size > 0 && this.#ended.delete(this.#endedBelow)) this.#endedBelow++;
   }
 
   /** Whether any finished sequences still need to be, and can be, acknowledged to the market. */
   get hasUnacknowledged(): boolean {
-    return this.#endedSinceLast > 0 && !this.isExhausted;
+    return this.#endedSinceAcknowledgement > 0 && !this.isExhausted;
   }
 
   /**
@@ -76,13 +76,13 @@ export class Session implements OpenSession {
     const waitedMs = nowMs - this.#acknowledgedMs;
     const due =
       force ||
-      this.#endedSinceLast >= sessionLimits.acknowledgeEvery ||
-      (this.#endedSinceLast > 0 && waitedMs >= sessionLimits.acknowledgeMs) ||
+      this.#endedSinceAcknowledgement >= sessionLimits.acknowledgeEvery ||
+      (this.#endedSinceAcknowledgement > 0 && waitedMs >= sessionLimits.acknowledgeMs) ||
       waitedMs >= sessionLimits.refreshMs;
     if (!due) return undefined;
-    this.#endedSinceLast = 0;
+    this.#endedSinceAcknowledgement = 0;
     this.#acknowledgedMs = nowMs;
-    const below = this.#below;
+    const below = this.#endedBelow;
     this.#acknowledgedBelow = below;
     const open = [...this.#open].filter((sequence) => sequence < below).sort((a, b) => a - b);
     return { kind: "acknowledge", session: this.id, below, open };
@@ -92,6 +92,6 @@ export class Session implements OpenSession {
    * The last acknowledgement may not have reached the market. Another one, which includes it, is due soon.
    */
   acknowledgementLost(): void {
-    this.#endedSinceLast++;
+    this.#endedSinceAcknowledgement++;
   }
 }

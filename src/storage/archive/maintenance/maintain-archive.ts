@@ -1,7 +1,7 @@
 /** Keeps an archive restorable and bounded: verifies it, takes a full copy when one is due, and deletes what is too old. */
 
 import { dayMs } from "../../../lib/iso-time.ts";
-import { type ArchiveSurvey, copyEveryMs, maintenanceEveryMs } from "../../../protocol/archive.ts";
+import { type ArchiveSurvey, fullCopyEveryMs, maintenanceEveryMs } from "../../../protocol/archive.ts";
 import type { BackupOutput } from "../../backup/backup-writer.ts";
 import type { Contents, Origin } from "../../backup/metadata.ts";
 import {
@@ -109,7 +109,7 @@ const needsCopy = (
   { isRestorable, fullCopyAtMs = 0 }: ArchiveSurvey,
   keepDays: number,
   nowMs: number,
-): boolean => !isRestorable || Math.abs(nowMs - fullCopyAtMs) >= copyEveryMs(keepDays);
+): boolean => !isRestorable || Math.abs(nowMs - fullCopyAtMs) >= fullCopyEveryMs(keepDays);
 
 async function updateMetadataAndCopy(
   { objects, folder, notes, keepDays, origin, through, now, takeBackup, report }: MaintenanceOptions,
@@ -153,7 +153,7 @@ async function prune(
   // A copy must be too old by both this host's clock and the leader's, because either clock may be wrong.
   const oldestMs = Math.min(nowMs, segments.at(-1)?.atMs ?? 0) - keepDays * dayMs;
   // On one machine, both clocks are the same. So always keep as many copies as the retention period normally produces.
-  const kept = Math.ceil((keepDays * dayMs) / copyEveryMs(keepDays));
+  const kept = Math.ceil((keepDays * dayMs) / fullCopyEveryMs(keepDays));
   const base = copies
     .filter(hasAllParts)
     .slice(0, -kept)

@@ -7,7 +7,7 @@ import {
   type ArchiveLosses,
   type ArchiveStatus,
   type ArchiveWarning,
-  lagMaxMs,
+  archiveLagMaxMs,
 } from "../../../protocol/archive.ts";
 import { isSourceFailure } from "../../../protocol/recovery-advice.ts";
 import { listCopies } from "../objects/full-copy.ts";
@@ -119,7 +119,7 @@ export class Archiver {
       );
       this.#acknowledged = await acknowledgedLosses(notes);
       this.#maintenance.setCopyRequested(await isCopyRequested(notes));
-      await this.#noteLag(this.shipper.problem === undefined ? lagMaxMs : 0);
+      await this.#noteLag(this.shipper.problem === undefined ? archiveLagMaxMs : 0);
     } catch {
       // Ignore the error: the log and the store already report a failing data directory.
     }

@@ -3,7 +3,7 @@ import type { LogIndex, Term } from "../../lib/units.ts";
 import type { MemoryLog } from "../../replication/log/memory-log.test-support.ts";
 import type { CommittedEntry, Leadership, Leases, ReplicatedLog } from "../../replication/log/port.ts";
 
-export class SteeredLog implements ReplicatedLog {
+export class ControlledLog implements ReplicatedLog {
   readonly leases: Leases;
   behind: LogIndex | undefined;
   /** Limits the batch size, to imitate an external engine that delivers only a few committed entries at a time. */

@@ -6,51 +6,51 @@
  */
 import type { Peer } from "./links.ts";
 
-export interface SilenceHost {
+export interface DeadLinkDetectorHost {
   /** Sends a cheap probe that the process on this link answers at once. */
-  ask(link: number): void;
+  probe(link: number): void;
   /** Closes the link. */
-  giveUp(link: number): void;
+  disconnect(link: number): void;
 }
 
-export const silenceTimes = { askAfterMs: 1_000, giveUpAfterMs: 3_000 } as const;
+export const silenceTimes = { probeAfterMs: 1_000, disconnectAfterMs: 3_000 } as const;
 /** At most this much time counts per tick, so that a pause of this process is not mistaken for a peer's silence. */
-const countedMsMax = 100;
+const elapsedMsPerTickMax = 100;
 
 interface Silence {
   ms: number;
-  asked: boolean;
+  isProbed: boolean;
 }
 
-export class SilenceWatch {
-  readonly #host: SilenceHost;
+export class DeadLinkDetector {
+  readonly #host: DeadLinkDetectorHost;
   readonly #silences = new Map<number, Silence>();
   #checkedMs: number;
 
-  constructor(nowMs: number, host: SilenceHost) {
+  constructor(nowMs: number, host: DeadLinkDetectorHost) {
     this.#checkedMs = nowMs;
     this.#host = host;
   }
 
   /** Resets the link's silence timer. Call it when data arrives or the link closes. */
-  heard(link: number): void {
+  noteActivity(link: number): void {
     this.#silences.delete(link);
   }
 
   tick(nowMs: number, peers: readonly Peer[]): void {
-    const elapsedMs = Math.min(nowMs - this.#checkedMs, countedMsMax);
+    const elapsedMs = Math.min(nowMs - this.#checkedMs, elapsedMsPerTickMax);
     this.#checkedMs = nowMs;
     for (const { link, address } of peers) {
       if (link === 0 || address.key === undefined) continue;
-      const silence = this.#silences.get(link) ?? { ms: 0, asked: false };
+      const silence = this.#silences.get(link) ?? { ms: 0, isProbed: false };
       this.#silences.set(link, silence);
       silence.ms += elapsedMs;
-      if (silence.ms >= silenceTimes.giveUpAfterMs) {
+      if (silence.ms >= silenceTimes.disconnectAfterMs) {
         this.#silences.delete(link);
-        this.#host.giveUp(link);
-      } else if (silence.ms >= silenceTimes.askAfterMs && !silence.asked) {
-        silence.asked = true;
-        this.#host.ask(link);
+        this.#host.disconnect(link);
+      } else if (silence.ms >= silenceTimes.probeAfterMs && !silence.isProbed) {
+        silence.isProbed = true;
+        this.#host.probe(link);
       }
     }
   }

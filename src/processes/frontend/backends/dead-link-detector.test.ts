@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SilenceWatch } from "./silence.ts";
+import { DeadLinkDetector } from "./dead-link-detector.ts";
 
 /** Sets up a remote, a local and a disconnected peer, and records the watch's actions as time advances. */
-function watched() {
+function createDetector() {
   const address = { id: 1, name: "order-1", host: "10.0.0.2", port: 20_000 };
   const peers = [
     { link: 5, address: { ...address, key: "ab" } },
@@ -11,36 +11,36 @@ function watched() {
     { link: 0, address: { ...address, key: "cd" } },
   ];
   const done: string[] = [];
-  const watch = new SilenceWatch(0, {
-    ask: (link) => done.push(`ask ${link}`),
-    giveUp: (link) => done.push(`give up ${link}`),
+  const detector = new DeadLinkDetector(0, {
+    probe: (link) => done.push(`ask ${link}`),
+    disconnect: (link) => done.push(`give up ${link}`),
   });
   let nowMs = 0;
   const pass = (ms: number, stepMs = 10): string[] => {
     for (const endMs = nowMs + ms; nowMs < endMs; ) {
       nowMs += stepMs;
-      watch.tick(nowMs, peers);
+      detector.tick(nowMs, peers);
     }
     return done.splice(0);
   };
-  return { watch, pass };
+  return { detector, pass };
 }
 
 test("a silent process on another machine is probed once, and then disconnected", () => {
-  const { pass } = watched();
+  const { pass } = createDetector();
   assert.deepEqual(pass(990), []);
   assert.deepEqual(pass(1_000), ["ask 5"]);
   assert.deepEqual(pass(1_010), ["give up 5"]);
 });
 
 test("an answer resets a link's silence timer", () => {
-  const { watch, pass } = watched();
+  const { detector, pass } = createDetector();
   assert.deepEqual(pass(2_900), ["ask 5"]);
-  watch.heard(5);
+  detector.noteActivity(5);
   assert.deepEqual(pass(2_900), ["ask 5"]);
 });
 
 test("a pause of this process does not count as silence of a peer", () => {
-  const { pass } = watched();
+  const { pass } = createDetector();
   assert.deepEqual(pass(60_000, 30_000), []);
 });
