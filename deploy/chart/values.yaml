@@ -9,7 +9,7 @@ imagePullSecrets: []
 log: ""
 
 # Required: the name of a Secret with these keys. All its keys are files in /etc/bazaar/secrets, so `log` can name a `ca` there.
-#   secret                                      64 hexadecimal digits; the same for the life of the market
+#   secret                                      64 hexadecimal digits; it must never change
 #   token                                       may do everything
 #   log-password                                if `log` names a user
 #   aws-access-key-id, aws-secret-access-key    if `archive.url` or `restore.from` is on S3, without `archive.role`

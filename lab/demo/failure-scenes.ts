@@ -1,20 +1,23 @@
-/** The scenes in which processes die and return, and the comparisons that show that nothing was lost. */
+/**
+ * The demo's scenes in which processes are killed and restarted, and its final comparisons, which show that no order
+ * was lost.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { ofKind } from "../../src/cli/output/request-traces.ts";
 import { present } from "../../src/lib/assert.ts";
-import { databaseThrough } from "../../src/processes/inspection/replica-files.ts";
+import { openDatabaseAtPosition } from "../../src/processes/inspection/replica-files.ts";
 import { count } from "../../src/protocol/process-events.ts";
 import type { Market } from "../harness/market.ts";
 import type { OwnOrder } from "./demo-client.ts";
 import { formatList, type Scene, type SceneContext } from "./scene.ts";
 
 /**
- * The maximum number of look-ups to reach a given catalog. The front-end uses catalogs in turn, but skips one that was
- * just slow.
+ * How many look-ups the demo tries until the restarted catalog answers one. The front-end uses catalogs in turn, but
+ * skips one that was recently slow.
  */
 const lookUpsMax = 20;
 
-/** Starts a replica that was killed before the last order. */
+/** Restarts a replica that was killed before the last order, and checks that it catches up on that order. */
 async function catchUp({ market, traced, client }: SceneContext, name: string): Promise<void> {
   await market.start(name);
   await market.untilHealthy();
@@ -101,7 +104,7 @@ const orderText = ({ number, side, quantity, name }: OwnOrder): string =>
   `${number}: ${side} ${quantity} ${name}`;
 
 async function storedOrders(market: Market, replica: string): Promise<readonly string[]> {
-  const database = await databaseThrough(market.data, replica);
+  const database = await openDatabaseAtPosition(market.data, replica);
   try {
     return [...database.orders(database.position)].flatMap(({ order }) =>
       order.lines.map((line) => orderText({ ...order, ...line })),

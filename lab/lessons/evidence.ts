@@ -8,7 +8,7 @@ import type { CommandOf, Reply } from "../../src/app/schema.ts";
 import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
 import { referenceText } from "../../src/market/items/item-reference.ts";
 import { replayLog } from "../../src/processes/inspection/replayed-log.ts";
-import { filesOf, type ReplicaFiles } from "../../src/processes/inspection/replica-files.ts";
+import { type ReplicaFiles, replicaFilesOf } from "../../src/processes/inspection/replica-files.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
 import { EventHistory } from "./event-history.ts";
@@ -61,7 +61,7 @@ export async function gatherEvidence(data: string, references: readonly string[]
     return role === "order" && commitIndex !== undefined ? [{ name, commitIndex }] : [];
   });
   for (const { name, commitIndex } of replicas.sort((a, b) => b.commitIndex - a.commitIndex)) {
-    const requests = await readRequests(filesOf(data, name), commitIndex, new Set(references));
+    const requests = await readRequests(replicaFilesOf(data, name), commitIndex, new Set(references));
     if (requests !== undefined) return { cluster, events, requests };
   }
   throw replicas.length === 0

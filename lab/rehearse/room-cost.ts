@@ -1,6 +1,6 @@
 /** What the waiting room has added to the log, counted in a replica's log. */
 import { replayLog } from "../../src/processes/inspection/replayed-log.ts";
-import { filesOf } from "../../src/processes/inspection/replica-files.ts";
+import { replicaFilesOf } from "../../src/processes/inspection/replica-files.ts";
 import type { Market } from "../harness/market.ts";
 
 export interface RoomCost {
@@ -22,7 +22,7 @@ export async function roomCost(market: Market, afterIndex: number): Promise<Room
   const allCommands: Record<string, number> = {};
   const cost = { entries: 0, ownEntries: 0, commands: 0, commandsPerTickMax: 0, allCommands };
   let sinceTick = 0;
-  await replayLog(filesOf(market.data, leader), 0, ({ index, batch }) => {
+  await replayLog(replicaFilesOf(market.data, leader), 0, ({ index, batch }) => {
     const kinds: readonly string[] =
       index > afterIndex ? (batch?.commands ?? []).map(({ kind }) => kind) : [];
     for (const kind of kinds) {

@@ -3,7 +3,7 @@
 import type { BazaarClient } from "../../src/client/client.ts";
 import type { Item, Refused, Sale } from "../../src/client/types.ts";
 import { type CommandFailure, usageFailure } from "../../src/lib/command-line/command-failure.ts";
-import { withoutAdviceOnKeys } from "../../src/processes/supervisor/control/running-market.ts";
+import { withoutIdempotencyKeyAdvice } from "../../src/processes/supervisor/control/running-market.ts";
 import { itemNamed } from "./operator.ts";
 import { admissionSecondsFor, leadSecondsFor, type RehearsalOptions } from "./options.ts";
 
@@ -18,7 +18,7 @@ const pageMax = 1_000;
 const noDates = { availableFrom: null, availableUntil: null } as const;
 
 const setupFailure = (what: string, { message }: Refused): CommandFailure =>
-  usageFailure(`The rehearsal cannot ${what}: ${withoutAdviceOnKeys(message)}`);
+  usageFailure(`The rehearsal cannot ${what}: ${withoutIdempotencyKeyAdvice(message)}`);
 
 function requireDone(what: string, result: { readonly kind: "changed" | "released" } | Refused): void {
   if (result.kind === "refused") throw setupFailure(what, result);

@@ -50,7 +50,7 @@ export const logMutants: MutantTable = {
     from: "recovery: restored.recovering ? { barrier: undefined, nextRequestAt: now, caughtUp: false } : undefined,",
     to: "recovery: undefined,",
   },
-  "life-not-counted": {
+  "incarnation-not-counted": {
     rule: "every start uses a new incarnation",
     file: "replication/wal/incarnation.ts",
     from: "await writeRecord(directory, incarnationFileName, { incarnation: last + 1 });\n  return last + 1;",

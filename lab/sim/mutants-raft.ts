@@ -127,7 +127,7 @@ export const raftMutants: MutantTable = {
     from: "if (message.term < raft.term || raft.leaderState === undefined) return;",
     to: "if (raft.leaderState === undefined) return;",
   },
-  "match-outlives-its-life": {
+  "match-outlives-its-incarnation": {
     rule: "acknowledgements of an earlier incarnation do not count",
     file: "replication/raft/append-sender.ts",
     from: "progress.match = logIndex(0);",

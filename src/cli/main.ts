@@ -3,15 +3,26 @@ import { unreachable } from "../lib/assert.ts";
 import { CommandFailure, type ExitCode, exitCodes } from "../lib/command-line/command-failure.ts";
 import { ask } from "../processes/supervisor/control/control-client.ts";
 import { isDiskFull } from "../replication/wal/disk-full.ts";
-import { asInvoked, bannerNote } from "./arguments/invocation.ts";
-import { helpText, parseCommandLine, type Run, requireFlagsPassedOn, specOf } from "./arguments/parse.ts";
-import { misspeltVariables, type Resolved, resolveFlags, withOrigins } from "./arguments/settings.ts";
+import { npmBannerWarning, rewriteCommandHints } from "./arguments/invocation.ts";
+import {
+  helpText,
+  type ParsedSubcommand,
+  parseCommandLine,
+  requireFlagsPassedOn,
+  specOf,
+} from "./arguments/parse.ts";
+import {
+  misspeltVariableWarnings,
+  type ResolvedFlags,
+  resolveFlags,
+  withSettingOrigins,
+} from "./arguments/settings.ts";
 import { versionText } from "./output/version.ts";
 import { loadProgram } from "./subcommand-program.ts";
 
 async function runSubcommand(
-  { subcommand, operands }: Run,
-  { flags, settings }: Resolved,
+  { subcommand, operands }: ParsedSubcommand,
+  { flags, settings }: ResolvedFlags,
 ): Promise<ExitCode> {
   const { request } = specOf(subcommand);
   if (request === undefined)
@@ -22,10 +33,10 @@ async function runSubcommand(
 }
 
 /** Warn on standard error if `npm run` has written its own lines before output that a program will read. */
-function warnOfBanner({ subcommand, given, operands }: Run): void {
+function warnAboutNpmBanner({ subcommand, given, operands }: ParsedSubcommand): void {
   const writesData = subcommand === "export" || (subcommand === "backup" && operands[0] === "-");
   const isForPrograms = (writesData || given.has("json")) && process.stdout.isTTY !== true;
-  const note = isForPrograms ? bannerNote(process.env) : undefined;
+  const note = isForPrograms ? npmBannerWarning(process.env) : undefined;
   if (note !== undefined) process.stderr.write(`${note}\n`);
 }
 
@@ -41,12 +52,13 @@ async function run(words: readonly string[]): Promise<ExitCode> {
       return exitCodes.ok;
     case "run": {
       if (specOf(parsed.subcommand).settings !== undefined)
-        for (const warning of misspeltVariables(process.env)) process.stderr.write(`${warning}\n`);
+        for (const warning of misspeltVariableWarnings(process.env)) process.stderr.write(`${warning}\n`);
       const resolved = await resolveFlags(parsed, process.env);
-      warnOfBanner(parsed);
+      warnAboutNpmBanner(parsed);
       return await runSubcommand(parsed, resolved).catch(async (error: unknown) => {
         throw (
-          (await whyNotRunning(error, parsed, resolved)) ?? withOrigins(classify(error), resolved.settings)
+          (await explainNotRunning(error, parsed, resolved)) ??
+          withSettingOrigins(toCommandFailure(error), resolved.settings)
         );
       });
     }
@@ -55,22 +67,24 @@ async function run(words: readonly string[]): Promise<ExitCode> {
   }
 }
 
-/** The subcommands that diagnose a market also say how to start it, or why it cannot be started. */
-async function whyNotRunning(
+/** The subcommands that diagnose a market also explain how to start it, or why it cannot be started. */
+async function explainNotRunning(
   error: unknown,
-  { subcommand }: Run,
-  { flags }: Resolved,
+  { subcommand }: ParsedSubcommand,
+  { flags }: ResolvedFlags,
 ): Promise<CommandFailure | undefined> {
   const diagnoses = ["status", "doctor", "check"].includes(subcommand);
   if (!diagnoses || !(error instanceof Error) || error.name !== "NotRunning") return undefined;
-  const advice = await (await import("./diagnosis/stopped-market.ts")).adviceForStopped(String(flags.data));
+  const advice = await (await import("./diagnosis/stopped-market.ts")).stoppedMarketAdvice(
+    String(flags.data),
+  );
   return advice === undefined
     ? undefined
     : new CommandFailure(exitCodes.unreachable, `${error.message}\n${advice}`);
 }
 
 /** Errors are told apart by their names, because a bundle and a program outside it have their own copies of the classes. */
-function classify(error: unknown): CommandFailure {
+function toCommandFailure(error: unknown): CommandFailure {
   if (!(error instanceof Error)) return new CommandFailure(exitCodes.failure, String(error));
   if (isDiskFull(error)) {
     return new CommandFailure(exitCodes.failure, `The disk is full (${error.message}).`, [
@@ -102,9 +116,9 @@ export async function main(words: readonly string[]): Promise<void> {
   try {
     process.exitCode = await run(words);
   } catch (error) {
-    const { message, advice, exitCode } = classify(error);
+    const { message, advice, exitCode } = toCommandFailure(error);
     const text = [message, ...advice].join("\n        ");
-    process.stderr.write(`bazaar: ${asInvoked(text, process.env)}\n`);
+    process.stderr.write(`bazaar: ${rewriteCommandHints(text, process.env)}\n`);
     process.exitCode = exitCode;
   }
 }

@@ -9,7 +9,7 @@ import { unbundledUrl } from "./programs/unbundled-url.ts";
  */
 const bundled: Readonly<Record<string, () => Promise<SubcommandProgram>>> = {
   access: () => import("./subcommands/access.ts"),
-  "archive-upkeep": () => import("./subcommands/archive-upkeep.ts"),
+  "archive-upkeep": () => import("./subcommands/archive-maintenance.ts"),
   archive: () => import("./subcommands/archive.ts"),
   backup: () => import("./subcommands/backup.ts"),
   check: () => import("./subcommands/check.ts"),

@@ -19,7 +19,7 @@ import { formatHash } from "../../src/lib/hash128.ts";
 import { logIndex, orderNumber, replicaId, term } from "../../src/lib/units.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { marketState } from "../../src/market/state/market.ts";
-import { filesOf } from "../../src/processes/inspection/replica-files.ts";
+import { replicaFilesOf } from "../../src/processes/inspection/replica-files.ts";
 import { formatReplica } from "../../src/processes/replica/format-replica.ts";
 import { createCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { open } from "../../src/replication/wal/model.test-support.ts";
@@ -76,7 +76,7 @@ export class BoxOffice {
 
   /** Applies the entries that the database lacks. */
   static async open(data: string): Promise<BoxOffice> {
-    const { directory, identity } = filesOf(data, "order-1");
+    const { directory, identity } = replicaFilesOf(data, "order-1");
     const { store, stored, market } = await openSqliteStore({
       dir: directory,
       identity,
@@ -166,7 +166,7 @@ export class BoxOffice {
   async backUp(output: BackupOutput): Promise<void> {
     await this.#state.store.flush();
     await backUpFiles(
-      filesOf(this.data, "order-1"),
+      replicaFilesOf(this.data, "order-1"),
       readOrigin(this.data),
       output,
       new AbortController().signal,

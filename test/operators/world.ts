@@ -4,7 +4,7 @@ import { cpSync, globSync, mkdirSync, renameSync, rmSync, symlinkSync } from "no
 import { basename, join } from "node:path";
 import { tick } from "../../src/app/fixture.test-support.ts";
 import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
-import { holdsCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
+import { containsCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { takeInventory } from "../../src/storage/archive/maintenance/inventory.ts";
 import { deleteCopy } from "../../src/storage/archive/objects/full-copy.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
@@ -96,7 +96,7 @@ export class World {
   copy({ path, excused, chosen }: Directory): Directory {
     const copy = this.#add(
       `a copy of ${basename(path)}`,
-      holdsCluster(path) ? excused : new Set(),
+      containsCluster(path) ? excused : new Set(),
       new Map(chosen),
     );
     cpSync(path, copy.path, { recursive: true });
@@ -152,7 +152,7 @@ export class World {
     const { path } = directory;
     const refusal = await refusalOf(path, this.archive, ignored);
     this.trace.push(`${[basename(path), ...ignored].join(" ignoring ")}: ${refusal ?? steps.join(", ")}`);
-    if (!holdsCluster(path)) {
+    if (!containsCluster(path)) {
       if (refusal === undefined) await BoxOffice.create(path);
       else {
         this.#judgeRefusal(directory, new Set(this.#ledger.facts));
@@ -179,7 +179,7 @@ export class World {
 
   /** Starts with the flags that a refusal has printed. */
   async override(directory: Directory, refusal: string, steps: readonly Step[]): Promise<void> {
-    const own = holdsCluster(directory.path) && readOrigin(directory.path).cluster;
+    const own = containsCluster(directory.path) && readOrigin(directory.path).cluster;
     for (const folder of this.folders.filter(({ path }) => refusal.includes(path))) {
       for (const fact of folder.facts) directory.excused.add(fact);
       // The operator's override for the market's own folder expires when another copy of the market writes there.

@@ -37,11 +37,11 @@ test("a market that had a token stays protected, also when it is restored, until
     Promise.all([{}, { token: "sesame" }].map(async (sent) => (await call(`${url}/orders`, sent)).status));
   assert.match(
     market.said,
-    /^access +open: anyone who reaches the port may buy and sell; to change items.* takes BAZAAR_TOKEN$/m,
+    /^access +open: anyone who reaches the port may buy and sell; to change items.* requires BAZAAR_TOKEN$/m,
   );
   await market.stop();
   await market.up(shape);
-  assert.match(market.said, /^access .* takes the earlier BAZAAR_TOKEN or the token in \S+token$/m);
+  assert.match(market.said, /^access .* requires the earlier BAZAAR_TOKEN or the token in \S+token$/m);
   assert.deepEqual(await statuses(market), [401, 200]);
   await succeed(market, "export", "orders");
 

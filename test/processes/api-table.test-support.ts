@@ -536,7 +536,7 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
   const operating: readonly Row[] = [
     rowsOf("GET /leader")("the leader", "/leader", shows({ leader: "order-1", id: 1 })),
     rowsOf("GET /cluster")("the processes", "/cluster", shows(cluster)),
-    rowsOf("GET /livez")("whether it lives", "/livez", shows({})),
+    rowsOf("GET /livez")("whether it is alive", "/livez", shows({})),
     rowsOf("GET /readyz")("whether it is ready", "/readyz", shows({})),
     rowsOf("GET /openapi.json")("its own description", "/openapi.json", {
       status: 200,

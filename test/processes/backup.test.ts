@@ -168,7 +168,7 @@ test("a backup overwrites a file only on request, and an interrupted restore sta
   writeFileSync(`${directory}/order-1/orders.sqlite`, "half of a database");
   const started = await bazaar("up", "--data", directory, "--port", "0");
   assert.equal(started.code, 2);
-  assert.match(started.stderr, /A backup was being restored in .*, and that was interrupted/);
+  assert.match(started.stderr, /A restore into .* was interrupted/);
   // The test above restores three replicas.
   const replicas = isFullDepth ? 3 : 1;
   const restored = await bazaar("restore", file, "--data", directory, "--orders", `${replicas}`);

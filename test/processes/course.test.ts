@@ -56,7 +56,7 @@ test("--log course starts one front-end, one catalog and three replicas, and is 
   const other = await market.run("up", "--port", "0");
   assert.equal(other.code, 2);
   assert.match(other.stderr, /its log is "course", and --log is "embedded"/);
-  assert.match(other.stderr, /Continue with this market by --log course/);
+  assert.match(other.stderr, /Start this market with --log course/);
 });
 
 for (const dialect of dialectNames) {

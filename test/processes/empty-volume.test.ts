@@ -17,7 +17,7 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { autoRestore } from "../../src/cli/startup/auto-restore.ts";
-import { guardStart, type Start } from "../../src/cli/startup/start-guard.ts";
+import { guardStart, type StartContext } from "../../src/cli/startup/start-guard.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { compareWhileRunning } from "../../src/storage/archive/comparison/record-findings.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
@@ -27,8 +27,8 @@ import { cleanUp, isFullDepth, startMarket, succeed, temporaryDirectory } from "
 
 const buy = async ({ url }: Market) =>
   dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number;
-const guard = (start: Start) => guardStart(start, undefined, assert.fail);
-const restore = (start: Start) =>
+const guard = (start: StartContext) => guardStart(start, undefined, assert.fail);
+const restore = (start: StartContext) =>
   autoRestore(start, { log: { engine: "embedded" }, host: undefined, orders: "1" }, () => {});
 
 test("a market whose data is lost is not created again", async (t) => {
@@ -36,7 +36,7 @@ test("a market whose data is lost is not created again", async (t) => {
   const small = { orders: 1, catalogs: 0 };
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const id = market.cluster;
-  const emptyStart = (location = archive): Start => ({
+  const emptyStart = (location = archive): StartContext => ({
     data: temporaryDirectory(t),
     location,
     name: "stocks",

@@ -72,7 +72,7 @@ test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || can
         /the clock of the host a is 365 days ahead of this host's/.test(await statusOf(b)),
       );
       await untilMetric(b.url, /^bazaar_host_clock_offset_seconds\{.*host="a"\} 3153\d{4}$/m);
-      assert.match(a.said, /most hosts contradict this host's clock/);
+      assert.match(a.said, /this host's clock differs from those of most hosts/);
       await eventually(
         "host a to show the other hosts",
         async () => (await a.status()).processes.length === 6,

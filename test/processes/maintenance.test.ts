@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { seriesOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import type { Report } from "../../src/cli/diagnosis/doctor-checks.ts";
+import type { DoctorReport } from "../../src/cli/diagnosis/doctor-checks.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
 import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
@@ -125,7 +125,7 @@ test("a market on one machine can be drained, and `doctor` reports the drain amo
   const market = await startMarket(t, { orders: 1, catalogs: 0, openFilesMax: 1_024 });
   assert.match(await drain(market), /drained: .* order-1 still leads/);
   const { code, stdout } = await market.run("doctor", "--json");
-  const { findings, unchecked } = JSON.parse(stdout) as Report;
+  const { findings, unchecked } = JSON.parse(stdout) as DoctorReport;
   const titles = findings.map(({ title }) => title);
   assert.deepEqual([code, unchecked], [3, []]);
   for (const title of [

@@ -254,7 +254,7 @@ fullTest("a rebuild changes nothing if the log does not continue from its source
   };
   await refuses(/the log begins only at entry/, backups.early);
   await refuses(/begins after entry/, join(replicaOf(operator), "log"));
-  await refuses(/does not go with/, archive, "--until", "2020-01-01");
+  await refuses(/cannot be combined with/, archive, "--until", "2020-01-01");
   cpSync(operator.data, snapshot, { recursive: true });
   await operator.up(standalone);
   await operator.buy();
@@ -285,7 +285,7 @@ fullTest("on an external engine, `status` names the command that rebuilds the la
   await operator.up(`--log ${url}`, /^front-ends/m);
   await operator.status(/--keep-log/);
   await operator.stop();
-  assert.match((await operator.run("restore", backups.recent, "--keep-log")).stderr, /Give --log/);
+  assert.match((await operator.run("restore", backups.recent, "--keep-log")).stderr, /Give the same --log/);
   await operator.run("restore", backups.recent, "--keep-log", "--log", url);
   await operator.up(`--log ${url}`);
   await operator.assertWorks();

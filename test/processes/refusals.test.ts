@@ -204,5 +204,5 @@ test("an interrupted market creation is repeated, but never silently with a diff
     interrupted,
   );
   const other = await bazaar("up", "--data", directory, "--port", "0");
-  assertRefused(other, 'The market "[^"]+" was being created in .* interrupted', "--market");
+  assertRefused(other, 'The creation of the market "[^"]+" in .* was interrupted', "--market");
 });

@@ -54,7 +54,7 @@ test("invalid arguments are refused with instructions", async (t) => {
   const cases = [
     [["sale", "create", "drop"], 2, /--item NAME or --product NAME/],
     [["sale", "create", "drop", "--item", "Laces", "--opens-at", "9:00"], 2, /offset from UTC/],
-    [["sale", "pause", "drop", "--item", "Laces"], 2, /are for `sale create`/],
+    [["sale", "pause", "drop", "--item", "Laces"], 2, /apply only to `sale create`/],
     [["sale", "stop", "drop"], 2, /Usage/],
     [["sale", "create", "drop", "--item", "Cap", "--data", market().data], 1, /There is no item "Cap".\n$/],
     [["rehearse", "--data", temporaryDirectory(t)], 2, /no market in .* to copy[\s\S]*--market stocks/],

@@ -19,10 +19,10 @@ import { isFullDepth, shareMarket, startMarket, succeed, temporaryDirectory } fr
 const theMarket = shareMarket({ frontends: 2 });
 const names = ["order-1", "order-2", "order-3", "catalog-1", "catalog-2", "frontend-1", "frontend-2"];
 
-async function becomes(name: string, life: ProcessRow["life"], otherThan?: ProcessRow): Promise<ProcessRow> {
-  return await eventually(`${name} to be ${life}`, async () => {
+async function becomes(name: string, state: ProcessRow["life"], otherThan?: ProcessRow): Promise<ProcessRow> {
+  return await eventually(`${name} to be ${state}`, async () => {
     const row = await theMarket().process(name);
-    return row.life === life && row.pid !== otherThan?.pid && row;
+    return row.life === state && row.pid !== otherThan?.pid && row;
   });
 }
 

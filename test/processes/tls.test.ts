@@ -73,7 +73,7 @@ test("`up` refuses unusable TLS files before it creates anything", { skip }, asy
   const [{ cert, key }, other] = [makeCertificate(t), makeCertificate(t)];
   const data = join(temporaryDirectory(t), "data");
   for (const [words, message] of [
-    [["--tls-cert", cert], /need each other/],
+    [["--tls-cert", cert], /must be given together/],
     [["--tls-cert", cert, "--tls-key", other.key], /is not the key of the first certificate/],
     [["--tls-cert", cert, "--tls-key", key, "--log", "course"], /does not support TLS/],
   ] as const) {

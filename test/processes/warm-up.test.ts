@@ -36,7 +36,7 @@ test("a warm-up gives way to real orders, and leaves no trace in the market", as
     real += body.orders.length;
     return /warmed up|warm-up ended early/.test(market.said);
   });
-  assert.match(market.said, /ended early \(real orders need the processor\)/);
+  assert.match(market.said, /ended early \(real orders are arriving and need the CPU\)/);
   assert.equal(dataOf(await call(`${market.url}/orders`, { body: body.orders[0] })).number, real);
   await untilMetric(market.url, new RegExp(`^bazaar_orders_total.*"placed".* ${real + 1}$`, "m"));
   assert.doesNotMatch(readFileSync(join(market.data, "logs", "frontend-1.log"), "utf8"), /holds/);

@@ -92,7 +92,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 300
-          # Needs no leader: restarting pods would not mend the engine.
+          # Needs no leader: restarting pods would not fix the engine.
           livenessProbe:
             httpGet: { path: /livez, port: api, scheme: {{ $scheme }} }
             periodSeconds: 10

@@ -1,8 +1,11 @@
-/** `demo`: plays the scenarios of the published systems, and shows each request's way through the tiers. */
+/**
+ * The `demo` subcommand: runs the scenarios of the published course systems, and shows how each request passes through
+ * front-end, catalog and replicas.
+ */
 import { invocationOf } from "../../../src/cli/arguments/invocation.ts";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { useColours } from "../../../src/cli/output/event-text.ts";
-import { killedCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
+import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { CommandFailure, type ExitCode, exitCodes } from "../../../src/lib/command-line/command-failure.ts";
 import { dialectNames } from "../../../src/protocol/dialects.ts";
 import { playSystem } from "../../demo/main.ts";
@@ -15,7 +18,7 @@ export async function run({ dialect }: FlagsOf<"demo">): Promise<ExitCode> {
   const stopped = new AbortController();
   onStopSignals({
     stop: () => stopped.abort(new CommandFailure(exitCodes.failure, "The demo was stopped.")),
-    kill: () => process.exit(killedCode),
+    kill: () => process.exit(forcedStopExitCode),
   });
   transcript.add(
     "Bazaar plays the scenarios of published course systems, on real processes in a temporary directory.",

@@ -3,7 +3,7 @@ import { renameSync, rmdirSync, rmSync, statSync, writeFileSync } from "node:fs"
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
-import { killedCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
+import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { exactVersion } from "../../../src/cli/output/version.ts";
 import {
   CommandFailure,
@@ -19,13 +19,13 @@ import { evaluateRemote, remotePage } from "../../evaluate/remote.ts";
 interface PageFile {
   readonly path: string;
   finish(page: string): void;
-  /** Abandons the new page, and leaves the directory as it was. */
+  /** Deletes the unfinished report file, and the directories that were created for it. */
   discard(): void;
 }
 
 /**
- * Find out now whether the page can be written, not after ten minutes of measuring. An old page stays until the new
- * one is complete; nothing else in the directory is touched.
+ * Prepares the report file, so that an unwritable directory fails now and not after ten minutes of measuring. An
+ * existing report stays until the new one is complete; nothing else in the directory is touched.
  */
 function openPage(directory: string): PageFile {
   const path = join(directory, "index.html");
@@ -33,7 +33,7 @@ function openPage(directory: string): PageFile {
   let created = 0;
   const discard = (): void => {
     rmSync(part, { force: true });
-    // The new directories are removed from the innermost outwards. One that somebody else uses by now stays.
+    // Remove the directories that `openPage` created, innermost first. One that is no longer empty stays.
     try {
       for (let inner = resolve(directory); created > 0; created--, inner = dirname(inner)) rmdirSync(inner);
     } catch (error) {
@@ -64,7 +64,10 @@ function openPage(directory: string): PageFile {
 
 const printProgress = (line: string): void => void process.stderr.write(`${line}\n`);
 
-/** Prints the announcement. At a terminal, it also asks the user for confirmation. */
+/**
+ * Prints `text`, which announces the orders that will be placed. At a terminal, it then asks for confirmation, and
+ * throws unless the user agrees.
+ */
 async function announce(text: string, signal: AbortSignal): Promise<void> {
   printProgress(text);
   if (!process.stdin.isTTY) return;
@@ -88,7 +91,7 @@ export async function run({ url: urls, out, quick, json }: FlagsOf<"evaluate">):
     },
     kill: () => {
       file.discard();
-      process.exit(killedCode);
+      process.exit(forcedStopExitCode);
     },
   });
   try {

@@ -1,6 +1,6 @@
 /** `lesson N`: checks whether the reader of docs/course has completed a lesson. Without a number it lists all lessons. */
 
-import { asInvoked } from "../../../src/cli/arguments/invocation.ts";
+import { rewriteCommandHints } from "../../../src/cli/arguments/invocation.ts";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../../src/lib/command-line/command-failure.ts";
 import { poll } from "../../../src/lib/waiting.ts";
@@ -9,14 +9,20 @@ import type { Evidence, Step } from "../../lessons/lesson.ts";
 import { lessons } from "../../lessons/lessons.ts";
 import { isMissing, progressOf, repairSteps } from "../../lessons/progress.ts";
 
-/** An election takes a fraction of a second; the recovery of a replica's log may take longer. */
+/**
+ * How long `lesson N` waits for the market to recover. An election takes under a second, but recovering a replica's log
+ * may take longer.
+ */
 const lessonWithinMs = 15_000;
 const overviewWithinMs = 2_000;
 const pollMs = 200;
 
 const referenceOf = (i: number): string => `lesson-${i + 1}`;
 
-/** Evaluates the lesson's steps. It polls while the next step depends on the market and not on the reader. */
+/**
+ * Returns the lessons' steps, each marked as done or missing. While the next missing step is one that the market takes
+ * by itself, such as an election, it polls for up to `withinMs`.
+ */
 function waitForMarketSteps(
   data: string,
   references: readonly string[],
@@ -50,7 +56,9 @@ export async function run(flags: FlagsOf<"lesson">, [number]: readonly string[])
     return [seen.some(isMissing) ? seen : [...seen, ...repairSteps(evidence.cluster)]];
   });
   for (const { seen, missing } of steps) {
-    process.stdout.write(seen === undefined ? `→ ${asInvoked(missing, process.env)}\n` : `✓ ${seen}\n`);
+    process.stdout.write(
+      seen === undefined ? `→ ${rewriteCommandHints(missing, process.env)}\n` : `✓ ${seen}\n`,
+    );
   }
   const isDone = !steps.some(isMissing);
   process.stdout.write(isDone ? `You have seen lesson ${number}.\n` : `Lesson ${number} is not done yet.\n`);

@@ -1,7 +1,10 @@
-/** `rehearse`: plays a sale on a copy of a market, and says whether every unit and payment is accounted for. */
+/**
+ * The `rehearse` subcommand: runs a sale with simulated buyers on a copy of a market, and reports whether every unit
+ * and payment is accounted for.
+ */
 
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
-import { killedCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
+import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { chooseMarket } from "../../../src/cli/startup/market-choice.ts";
 import {
   CommandFailure,
@@ -23,7 +26,7 @@ function sharesOf(flags: Flags): Shares {
     ["pay-late", "pay-twice", "pay-never"],
   ] as const;
   for (const names of exclusive) {
-    // Sums of decimal fractions are not exact.
+    // The 1e-9 allows for floating-point error in the sum.
     if (names.reduce((sum, name) => sum + flags[name], 0) <= 1 + 1e-9) continue;
     const given = names.map((name) => `--${name} ${flags[name]}`).join(" and ");
     throw usageFailure(
@@ -42,7 +45,7 @@ async function optionsOf(flags: Flags, settings: readonly SettingInForce[]): Pro
     throw usageFailure("--market and --data cannot be used together.", "Leave one of them out.");
   if (sale !== undefined && items.length + products.length > 0)
     throw usageFailure("--sale has its own items.", "Leave out either --sale, or --item and --product.");
-  // The market file is read here, because its errors would be less clear in the output of `up`.
+  // Validate the market file now: its errors would be harder to read in the output of the `up` child process.
   if (market !== undefined) await chooseMarket(market);
   return {
     ...{ sale, items, products, units, buyers, frontends, catalogs, seed },
@@ -65,7 +68,7 @@ export async function run(
 ): Promise<ExitCode> {
   const options = await optionsOf(flags, settings);
   const stopped = new AbortController();
-  onStopSignals({ stop: () => stopped.abort(), kill: () => process.exit(killedCode) });
+  onStopSignals({ stop: () => stopped.abort(), kill: () => process.exit(forcedStopExitCode) });
   try {
     const report = await rehearse(options, (line) => process.stderr.write(`${line}\n`), stopped.signal);
     process.stdout.write(flags.json ? `${JSON.stringify(report)}\n` : formatRehearsal(report));

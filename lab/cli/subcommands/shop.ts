@@ -1,7 +1,7 @@
 /** `shop`: simulates clients of a running market, given by its data directory or URL, and verifies its replies. */
 import { resolve } from "node:path";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
-import { killedCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
+import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { ClientFailure } from "../../../src/client/failure.ts";
 import {
   CommandFailure,
@@ -11,7 +11,7 @@ import {
 } from "../../../src/lib/command-line/command-failure.ts";
 import { systemCode } from "../../../src/lib/failure.ts";
 import { askStatus } from "../../../src/processes/supervisor/control/control-client.ts";
-import { tokenOf, urlOfRunning } from "../../../src/processes/supervisor/control/running-market.ts";
+import { operatorToken, runningMarketUrl } from "../../../src/processes/supervisor/control/running-market.ts";
 import { readClusterFile } from "../../../src/processes/supervisor/data-directory/data-directory.ts";
 import { accessStatus } from "../../../src/ui/model/access-status.ts";
 import { type RunningShop, startShop } from "../../shopper/main.ts";
@@ -29,16 +29,19 @@ async function urlOf(flags: FlagsOf<"shop">): Promise<string> {
       throw usageFailure("--url must be an http:// address, such as http://127.0.0.1:8000.");
     return flags.url;
   }
-  return await urlOfRunning(flags.data);
+  return await runningMarketUrl(flags.data);
 }
 
-/** Shoppers in an open market send no credentials. The token of a data directory is sent only to its own market. */
+/**
+ * Chooses the credential that the shoppers send. With `--url`, or in a market that needs no API keys, it is
+ * BAZAAR_TOKEN, if set. So the token stored in a data directory is only ever sent to that directory's market.
+ */
 async function tokenFor({ url, data }: FlagsOf<"shop">): Promise<string | undefined> {
   const isStranger = url !== undefined || accessStatus(await askStatus(data)).kinds.join() === "open";
-  return isStranger ? process.env.BAZAAR_TOKEN || undefined : tokenOf(data);
+  return isStranger ? process.env.BAZAAR_TOKEN || undefined : operatorToken(data);
 }
 
-/** The API does not expose a market's restock rule, but its data directory does. */
+/** Reads the market's automatic restock rule from its data directory, because the API does not expose it. */
 function restockOf({ url, data }: FlagsOf<"shop">): ShopOptions["restock"] {
   const cluster = url === undefined ? readClusterFile(resolve(data)) : undefined;
   const rule = cluster?.kind === "valid" ? cluster.file.market.restock : undefined;
@@ -81,13 +84,13 @@ async function optionsOf(flags: FlagsOf<"shop">): Promise<Partial<ShopOptions> &
 const clearLine = "\r\u001b[K";
 
 /**
- * Wait for the clients to finish. A terminal shows their progress in one line. The first Ctrl-C stops new orders but
- * still verifies the existing ones; the second one exits at once. `announcement` is printed once Ctrl-C is handled this
- * way.
+ * Waits for the simulated clients to finish, and shows their progress in one line at a terminal. The first Ctrl-C stops
+ * new orders but still verifies the existing ones; the second exits at once. `announcement` is printed as soon as these
+ * signal handlers are installed.
  */
 async function finishShop(shop: RunningShop, announcement: string): Promise<ShopReport> {
   const { stderr } = process;
-  onStopSignals({ stop: shop.stop, kill: () => process.exit(killedCode) }, ["SIGINT"]);
+  onStopSignals({ stop: shop.stop, kill: () => process.exit(forcedStopExitCode) }, ["SIGINT"]);
   stderr.write(announcement);
   const unwatch = stderr.isTTY
     ? watchShop(shop.snapshot, (line) => stderr.write(clearLine + line.slice(0, stderr.columns - 1)))
@@ -102,7 +105,10 @@ async function finishShop(shop: RunningShop, announcement: string): Promise<Shop
   }
 }
 
-/** Explains why the first requests failed. A server that has accepted a connection was reached. */
+/**
+ * Turns the failure of the first requests into an error for the user. It says "cannot be reached" only if no connection
+ * was established.
+ */
 function startFailure(url: string, failure: ClientFailure): CommandFailure {
   const { code, cause } = failure;
   const detail = failureText(failure);

@@ -1,6 +1,9 @@
-/** `sim`: runs the whole system in a simulation, from seeds; or the published protocol, to find its known errors. */
+/**
+ * The `sim` subcommand: runs the whole system in a deterministic simulation, once per seed. With `--log course`, it
+ * simulates the course assignment's published protocol instead, to reproduce that protocol's known flaws.
+ */
 import { randomInt } from "node:crypto";
-import { asInvoked } from "../../../src/cli/arguments/invocation.ts";
+import { rewriteCommandHints } from "../../../src/cli/arguments/invocation.ts";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../../src/lib/command-line/command-failure.ts";
 import {
@@ -15,7 +18,10 @@ import { formatReport, replay, type SimulateOptions, simulate } from "../../sim/
 /** A random first seed, above the small seeds that tests use. */
 const freshSeed = (): number => randomInt(1e6, 2 ** 40);
 
-/** Simulated seconds for each seed. The published protocol needs fewer, because it has only a few orders to place. */
+/**
+ * The default number of simulated seconds per seed. The course protocol needs fewer, because its clients place only a
+ * few orders.
+ */
 const secondsOf = { embedded: 120, course: 20 } as const;
 
 export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
@@ -38,15 +44,18 @@ export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
   if (!json) process.stderr.write(`seeds from ${from}\n`);
   const report = await simulate(options, ({ message, replay: command, history }) => {
     process.stderr.write(
-      `${message}\n  ${asInvoked(command, process.env)}\n  recorded history: ${history}\n\n`,
+      `${message}\n  ${rewriteCommandHints(command, process.env)}\n  recorded history: ${history}\n\n`,
     );
   });
   const text = json ? JSON.stringify(report, undefined, 2) : formatReport(report);
-  process.stdout.write(`${asInvoked(text, process.env)}\n`);
+  process.stdout.write(`${rewriteCommandHints(text, process.env)}\n`);
   return report.failures.length + report.missing.length > 0 ? exitCodes.verification : exitCodes.ok;
 }
 
-/** The first seed is always the same, so that the output matches the documentation. */
+/**
+ * Runs `sim --log course`. By default it starts at seed 1, not at a random seed, so that the output matches the
+ * documentation.
+ */
 async function simCourse(flags: FlagsOf<"sim">): Promise<ExitCode> {
   const { seed, from = 1, seeds, seconds = secondsOf.course, minutes, json } = flags;
   if (minutes !== undefined) throw usageFailure("--log course does not support --minutes; use --seeds.");
@@ -60,6 +69,6 @@ async function simCourse(flags: FlagsOf<"sim">): Promise<ExitCode> {
   if (seed !== undefined) return (await replayCourse(options)) ? exitCodes.ok : exitCodes.verification;
   const result = await searchViolations(options);
   const text = json ? JSON.stringify(result, undefined, 2) : formatSearch(result, options);
-  process.stdout.write(`${asInvoked(text, process.env)}\n`);
+  process.stdout.write(`${rewriteCommandHints(text, process.env)}\n`);
   return isAsExpected(result, options) ? exitCodes.ok : exitCodes.verification;
 }

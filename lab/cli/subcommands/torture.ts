@@ -1,7 +1,7 @@
 /** `torture`: starts a market, injects faults under load, and checks every reply that its clients received. */
 
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
-import { killedCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
+import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { type ExitCode, usageFailure } from "../../../src/lib/command-line/command-failure.ts";
 import { chooseFaults } from "../../torture/fault-kinds.ts";
 import { newSeed, torture } from "../../torture/main.ts";
@@ -18,7 +18,7 @@ export async function run(flags: FlagsOf<"torture">): Promise<ExitCode> {
   const options = { ...shape, seconds, clients, rate, seed, kinds: chosen.kinds };
   // On the first signal, the run undoes its faults, checks the history so far, and removes its files.
   const stopped = new AbortController();
-  onStopSignals({ stop: () => stopped.abort(), kill: () => process.exit(killedCode) });
+  onStopSignals({ stop: () => stopped.abort(), kill: () => process.exit(forcedStopExitCode) });
   const report = await torture(
     record === undefined ? options : { ...options, record },
     (line) => process.stderr.write(`${line}\n`),

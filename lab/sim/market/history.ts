@@ -202,7 +202,8 @@ export class MarketHistory implements History {
     const replica = this.#cluster.replicaAt(machine);
     // The error may come from the log or from the system. It is blamed on the disk only if a disk fault was injected.
     const isOfDisk = error instanceof OperatingFailure || (error instanceof Error && "code" in error);
-    if (error instanceof IncarnationOutdated) this.#coverage.reached("a replica had lost count of its lives");
+    if (error instanceof IncarnationOutdated)
+      this.#coverage.reached("a replica had lost count of its incarnations");
     else if (replica?.diskFailed === true && isOfDisk) {
       this.#coverage.reached("a process ended because of its disk");
       replica.diskFailed = false;

@@ -53,7 +53,7 @@ export const situations = {
     "a leader lost its majority",
     "a log was begun anew",
     "a log had recovered",
-    "a replica had lost count of its lives",
+    "a replica had lost count of its incarnations",
     "a database was begun anew",
     "a database was whole again",
     "a state was copied",

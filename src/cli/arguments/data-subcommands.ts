@@ -2,14 +2,14 @@ import { choice, integer, text, texts, toggle } from "../../lib/command-line/fla
 import { data, json } from "../../lib/command-line/subcommand.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { optionalEngineFlag } from "./log-flag.ts";
-import { anyNumber, archiveFlags, replicaCounts, subcommand } from "./subcommand-spec.ts";
+import { archiveFlags, integerMax, replicaCounts, subcommand } from "./subcommand-spec.ts";
 
 export const dataSubcommands = {
   log: subcommand({
     summary: "show the log of an order replica (or `leader`), each command with its outcome",
     operands: ["show", "NAME"],
     flags: {
-      from: integer("N", [1, anyNumber], "first entry to show", 1),
+      from: integer("N", [1, integerMax], "first entry to show", 1),
       last: integer("N", [1, 1e9], "show the last N committed entries, instead of --from"),
       limit: integer("N", [1, 1e9], "maximum number of entries", requestLimits.pageMax),
       uncommitted: toggle(
@@ -26,7 +26,7 @@ export const dataSubcommands = {
     operands: ["items|orders|movements|NAME"],
     flags: {
       from: text("TIME", "only orders and movements from this day or time on, such as 2027-03-01"),
-      to: text("TIME", "only those up to the end of this day, or before this time"),
+      to: text("TIME", "only orders and movements up to the end of this day, or before this time"),
       format: choice(["csv", "jsonl"], "format of items, orders and movements (default csv)"),
       decimal: choice(
         ["comma", "point"],
@@ -34,7 +34,7 @@ export const dataSubcommands = {
       ),
       through: integer(
         "POSITION",
-        [0, anyNumber],
+        [0, integerMax],
         "for NAME: state of the orders at this position, which is the same on every replica (default: the newest)",
       ),
       bom: toggle(
@@ -71,11 +71,11 @@ export const dataSubcommands = {
       check: toggle("only check it and show what it contains; exit code 3 if it is damaged"),
       until: text(
         "TIME",
-        "restore an archive to this moment, such as 2027-03-01T09:00 in local time, instead of its newest",
+        "restore an archive to this moment, such as 2027-03-01T09:00 in local time, instead of its newest state",
       ),
       undo: texts(
         "WHAT",
-        "do not carry these later changes over: cancellations, returns, refunds, fulfillments, those of the order with this number, or those of the archived market with this id; may be repeated",
+        "later changes that are not carried over: cancellations, returns, refunds, fulfillments, an order number (all its changes), or an archived market's id (all its changes); may be repeated",
       ),
       "keep-log": toggle(
         "rebuild only the databases of the stopped market in --data, which keeps its log and the orders in it",
@@ -98,14 +98,15 @@ export const dataSubcommands = {
     operands: ["copy|acknowledge"],
     flags: { data },
     notes: [
-      "Both concern the archive of this host. `copy` needs a running market, and waits until the copy is verified.",
+      "Both actions apply to the archive of this host. `copy` needs a running market, and waits until the copy is verified.",
     ],
   }),
+  // This is the archive's maintenance. The name stays, because replicas of an older version may run it after an upgrade.
   "archive-upkeep": subcommand({
-    summary: "take a full copy for the archive if one is due, and delete what is too old",
+    summary: "maintain the archive: take a full copy if one is due, and delete expired files",
     flags: {
       ...archiveFlags,
-      through: integer("INDEX", [0, anyNumber], "entry that it must include", 0),
+      through: integer("INDEX", [0, integerMax], "log entry that the archive must include", 0),
       surveyor: text("ID", "identifies the replica since its start or its last gap", ""),
       data,
     },

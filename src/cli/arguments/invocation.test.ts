@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CommandFailure } from "../../lib/command-line/command-failure.ts";
-import { asInvoked, bannerNote } from "./invocation.ts";
+import { npmBannerWarning, rewriteCommandHints } from "./invocation.ts";
 import { requireFlagsPassedOn } from "./parse.ts";
 
 test("messages show commands in the form that the user types", () => {
@@ -13,7 +13,7 @@ test("messages show commands in the form that the user types", () => {
     ["npx", "npx --no-install bazaar up --port N", "npx --no-install bazaar status"],
   ] as const;
   for (const [npm_lifecycle_event, up, status] of forms) {
-    const told = asInvoked("Try `bazaar up --port N` or `bazaar status`.", { npm_lifecycle_event });
+    const told = rewriteCommandHints("Try `bazaar up --port N` or `bazaar status`.", { npm_lifecycle_event });
     assert.equal(told, `Try \`${up}\` or \`${status}\`.`);
   }
 });
@@ -21,12 +21,12 @@ test("messages show commands in the form that the user types", () => {
 test("an installed package does not mention npm scripts of a checkout", () => {
   const text = "npm run bazaar -- kill all, then `npm start -- --data lessons`, or `npm start`";
   const npx = { npm_lifecycle_event: "npx" };
-  assert.equal(asInvoked(text, npx, false), text);
+  assert.equal(rewriteCommandHints(text, npx, false), text);
   assert.equal(
-    asInvoked(text, npx, true),
+    rewriteCommandHints(text, npx, true),
     "npx --no-install bazaar kill all, then `npx --no-install bazaar up --data lessons`, or `npx --no-install bazaar up`",
   );
-  assert.match(asInvoked(text, {}, true), /^bazaar kill all, .*`bazaar up`$/);
+  assert.match(rewriteCommandHints(text, {}, true), /^bazaar kill all, .*`bazaar up`$/);
 });
 
 test("flags that npm did not pass on are detected", () => {
@@ -49,7 +49,7 @@ test("flags that npm did not pass on are detected", () => {
 
 test("the warning about npm's banner appears only under npm run without --silent", () => {
   const run = { npm_package_name: "bazaar", npm_lifecycle_event: "bazaar" };
-  assert.match(bannerNote(run) ?? "", /use `npx --no-install bazaar`/);
+  assert.match(npmBannerWarning(run) ?? "", /use `npx --no-install bazaar`/);
   for (const other of [
     { ...run, npm_config_loglevel: "silent" },
     { ...run, npm_config_json: "true" },
@@ -57,5 +57,5 @@ test("the warning about npm's banner appears only under npm run without --silent
     { ...run, npm_package_name: "my-shop" },
     {},
   ])
-    assert.equal(bannerNote(other), undefined);
+    assert.equal(npmBannerWarning(other), undefined);
 });

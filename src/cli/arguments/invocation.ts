@@ -21,11 +21,15 @@ export function invocationOf(subcommand: string, { npm_lifecycle_event: script }
  * Whether Bazaar runs as a dependency of another project. Some messages name npm scripts, which exist only in a
  * checkout. The presence of sources does not prove a checkout, because Yarn 1 installs them too.
  */
-export const runsInstalled =
+export const isInstalledPackage =
   programFolder.href.includes("/node_modules/") || !existsSync(new URL("src/cli/main.ts", programFolder));
 
 /** Rewrites each command in a text, which is written as `bazaar SUBCOMMAND …` in backticks, to the form that the user typed. */
-export function asInvoked(text: string, environment: Environment, isInstalled = runsInstalled): string {
+export function rewriteCommandHints(
+  text: string,
+  environment: Environment,
+  isInstalled = isInstalledPackage,
+): string {
   const rewritten = text.replaceAll(
     /`bazaar ([a-z]+)/g,
     (_, subcommand: string) => `\`${invocationOf(subcommand, environment)}`,
@@ -43,7 +47,7 @@ export function asInvoked(text: string, environment: Environment, isInstalled = 
  * output. A project cannot turn the banner off without also silencing npm's errors. Returns `undefined` under `npx`,
  * which prints no banner, and under the user's own npm scripts.
  */
-export function bannerNote(environment: Environment): string | undefined {
+export function npmBannerWarning(environment: Environment): string | undefined {
   const { npm_lifecycle_event, npm_package_name, npm_config_loglevel, npm_config_json } = environment;
   const isOurScript = npm_package_name === "bazaar" && npm_lifecycle_event === "bazaar";
   if (!isOurScript || npm_config_loglevel === "silent" || npm_config_json === "true") return undefined;

@@ -9,7 +9,7 @@
 import { isUtf8 } from "node:buffer";
 import { type JSONPath, type JSONVisitor, visit } from "jsonc-parser";
 
-export type TextFile =
+export type DecodedText =
   | { readonly ok: true; readonly text: string }
   /** `problem` completes a sentence that begins with the file's name, and says what to do. */
   | { readonly ok: false; readonly problem: string };
@@ -30,7 +30,7 @@ function encodingOf([a, b, c, d]: Uint8Array): Encoding {
 }
 
 /** The first byte that is not valid UTF-8, with its line. */
-function invalidByte(bytes: Uint8Array): string {
+function describeInvalidByte(bytes: Uint8Array): string {
   for (let line = 1, start = 0; start < bytes.length; line++) {
     const end = bytes.indexOf(lineBreak, start);
     const content = bytes.subarray(start, end < 0 ? bytes.length : end);
@@ -44,7 +44,7 @@ function invalidByte(bytes: Uint8Array): string {
   return "its end";
 }
 
-export function decodeTextFile(bytes: Uint8Array): TextFile {
+export function decodeTextFile(bytes: Uint8Array): DecodedText {
   const encoding = encodingOf(bytes);
   if (encoding === "utf-32") return { ok: false, problem: "is in UTF-32. Save the file as UTF-8." };
   try {
@@ -52,13 +52,13 @@ export function decodeTextFile(bytes: Uint8Array): TextFile {
   } catch {
     const problem =
       encoding === "utf-8"
-        ? `is not UTF-8: ${invalidByte(bytes)} belongs to another encoding, such as Windows-1252. Save the file as UTF-8.`
+        ? `is not UTF-8: ${describeInvalidByte(bytes)} belongs to another encoding, such as Windows-1252. Save the file as UTF-8.`
         : "is invalid UTF-16: a character is incomplete. Save the file as UTF-8.";
     return { ok: false, problem };
   }
 }
 
-export type JsonText =
+export type ParsedJson =
   /** `repeated` is the path of each duplicate field, such as `items[0].price`. */
   | { readonly ok: true; readonly value: unknown; readonly repeated: readonly string[] }
   | { readonly ok: false; readonly problem: string };
@@ -76,9 +76,9 @@ const pathText = (path: JSONPath): string =>
   path.map((part, i) => (typeof part === "number" ? `[${part}]` : i === 0 ? part : `.${part}`)).join("");
 
 /** The maximum number of duplicate fields that are reported. */
-const repeatedMax = 1_000;
+const duplicateFieldsMax = 1_000;
 
-function repeatedFields(text: string): readonly string[] {
+function findDuplicateFields(text: string): readonly string[] {
   const repeated: string[] = [];
   /** The fields of each object whose closing bracket has not been read yet. */
   const open: Set<string>[] = [];
@@ -87,7 +87,8 @@ function repeatedFields(text: string): readonly string[] {
     onObjectEnd: () => open.pop(),
     onObjectProperty(field, _offset, _length, _line, _column, pathOf) {
       const fields = open.at(-1);
-      if (fields?.has(field) && repeated.length < repeatedMax) repeated.push(pathText([...pathOf(), field]));
+      if (fields?.has(field) && repeated.length < duplicateFieldsMax)
+        repeated.push(pathText([...pathOf(), field]));
       fields?.add(field);
     },
   });
@@ -97,13 +98,13 @@ function repeatedFields(text: string): readonly string[] {
 /** Matches a number with a decimal comma, such as `"price": 4,50`. */
 const decimalComma = /"[ \t]*:[ \t]*(\d+),(\d+)\s*[,}]/;
 
-function placeOf(text: string, offset: number): string {
+function formatLineAndColumn(text: string, offset: number): string {
   const lines = text.slice(0, offset).split("\n");
   return `(line ${lines.length} column ${(lines.at(-1)?.length ?? 0) + 1})`;
 }
 
 /** Finds the first token that is not allowed: an extra punctuation mark, `NaN`, a comment, a no-break space. */
-function unexpected(text: string): string | undefined {
+function describeUnexpectedToken(text: string): string | undefined {
   let end = text.length;
   walk(text, {
     onError(_, offset) {
@@ -114,23 +115,23 @@ function unexpected(text: string): string | undefined {
   if (part === undefined) return undefined;
   const code = (part.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
   const shown = /^[\p{Z}\p{C}]/u.test(part) ? `character U+${code}` : JSON.stringify(part);
-  return `Unexpected ${shown} ${placeOf(text, end)}`;
+  return `Unexpected ${shown} ${formatLineAndColumn(text, end)}`;
 }
 
-function problemOf(text: string, error: unknown): string {
+function describeSyntaxError(text: string, error: unknown): string {
   const comma = decimalComma.exec(text);
   if (comma !== null) {
     const [, whole = "", fraction = ""] = comma;
-    return `${whole},${fraction} needs a point instead of the comma ${placeOf(text, comma.index)}`;
+    return `${whole},${fraction} needs a point instead of the comma ${formatLineAndColumn(text, comma.index)}`;
   }
   const problem = error instanceof Error ? error.message : String(error);
-  return /\(line \d+ |Unexpected end/.test(problem) ? problem : (unexpected(text) ?? problem);
+  return /\(line \d+ |Unexpected end/.test(problem) ? problem : (describeUnexpectedToken(text) ?? problem);
 }
 
-export function parseJsonText(text: string): JsonText {
+export function parseJsonText(text: string): ParsedJson {
   try {
-    return { ok: true, value: JSON.parse(text), repeated: repeatedFields(text) };
+    return { ok: true, value: JSON.parse(text), repeated: findDuplicateFields(text) };
   } catch (error) {
-    return { ok: false, problem: problemOf(text, error) };
+    return { ok: false, problem: describeSyntaxError(text, error) };
   }
 }

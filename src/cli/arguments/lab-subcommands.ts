@@ -2,7 +2,7 @@ import { choice, integer, number, text, texts, toggle } from "../../lib/command-
 import { data, json } from "../../lib/command-line/subcommand.ts";
 import { dialectNames } from "../../protocol/dialects.ts";
 import { faultNames } from "../../protocol/fault-names.ts";
-import { anyNumber, replicaCounts, subcommand } from "./subcommand-spec.ts";
+import { integerMax, replicaCounts, subcommand } from "./subcommand-spec.ts";
 
 export const labSubcommands = {
   demo: subcommand({
@@ -34,7 +34,7 @@ export const labSubcommands = {
       iterations: integer("N", [1, 1e9], "number of rounds of each client (default 100)"),
       seconds: number("S", [0.1, 1e6], "run for this long instead of --iterations"),
       rate: number("R", [0.01, 1e6], "rounds per second of all clients together"),
-      seed: integer("N", [0, anyNumber], "seed of the random choices; the same seed repeats them", 1),
+      seed: integer("N", [0, integerMax], "seed of the random choices; the same seed repeats them", 1),
       sides: choice(["buy", "sell", "mix"], "types of order", "mix"),
       quantity: text("A..B", "range of units in an order", "1..10"),
       items: text("uniform|zipf|NAME,…", "how items are chosen, or their names", "uniform"),
@@ -110,7 +110,7 @@ export const labSubcommands = {
       orders: choice(replicaCounts, "number of order replicas", "3"),
       frontends: integer("N", [1, 8], "number of front-ends", 2),
       catalogs: integer("N", [0, 8], "number of catalogs", 2),
-      seed: integer("N", [0, anyNumber], "seed for who behaves how", 1),
+      seed: integer("N", [0, integerMax], "seed for the buyers' behaviour", 1),
       data,
       json,
     },
@@ -121,9 +121,9 @@ export const labSubcommands = {
   sim: subcommand({
     summary: "run the whole system in a simulation, from seeds; exit code 3 if a guarantee was violated",
     flags: {
-      seed: integer("S", [0, anyNumber], "run only this seed, and print every event"),
+      seed: integer("S", [0, integerMax], "run only this seed, and print every event"),
       seeds: integer("N", [1, 10_000_000], "number of seeds to run", 100),
-      from: integer("S", [0, anyNumber], "first seed (default: random; with --log course: 1)"),
+      from: integer("S", [0, integerMax], "first seed (default: random; with --log course: 1)"),
       minutes: number("M", [0, 100_000], "run for this many minutes of real time instead of --seeds"),
       seconds: number(
         "S",
@@ -164,7 +164,7 @@ export const labSubcommands = {
     flags: {
       seconds: number("S", [1, 1e6], "how long faults are injected", 60),
       faults: text("all|LIST", "names of faults, or prefixes such as kill, separated by commas", "all"),
-      seed: integer("N", [0, anyNumber], "seed for the sequence of faults (default: random, and printed)"),
+      seed: integer("N", [0, integerMax], "seed for the sequence of faults (default: random, and printed)"),
       clients: integer("N", [1, 1_000], "concurrent clients", 24),
       rate: number("R", [1, 1e5], "orders per second", 300),
       orders: choice(replicaCounts, "number of order replicas", "3"),

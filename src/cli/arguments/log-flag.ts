@@ -8,23 +8,23 @@ import {
   parseEngineUrl,
 } from "../../replication/external/port/engine-url.ts";
 
-export interface ChosenLog {
+export interface LogChoice {
   readonly engine: "embedded" | "course" | EngineScheme;
   /** The address of an external engine. */
   readonly url?: string;
 }
 
-const embedded: ChosenLog = { engine: "embedded" };
+const embedded: LogChoice = { engine: "embedded" };
 
-export function logFlag(help: string): Flag<ChosenLog> {
+export function logFlag(help: string): Flag<LogChoice> {
   const protocol = choice(["embedded", "course"], help);
-  const parse = (name: string, text: string): ChosenLog => {
+  const parse = (name: string, text: string): LogChoice => {
     if (isEngineUrl(text)) return parseUrl(name, text);
     // Text with these characters is probably an incomplete address. The usual error would suggest a protocol name, and
     // could show a password.
     if (/[:.=]/.test(text))
       throw usageFailure(
-        `An address in --${name} begins with ${engineSchemes.map((one) => `${one}://`).join(" or ")}.`,
+        `An address in --${name} must begin with ${engineSchemes.map((one) => `${one}://`).join(" or ")}.`,
       );
     return { engine: protocol.parse(name, text) ?? "embedded" };
   };
@@ -32,12 +32,12 @@ export function logFlag(help: string): Flag<ChosenLog> {
 }
 
 /** A flag that accepts only the address of an external engine. */
-export function engineFlag(help: string): Flag<ChosenLog | undefined> {
+export function engineFlag(help: string): Flag<LogChoice | undefined> {
   return { help, placeholder: "URL", default: undefined, parse: parseUrl };
 }
 
 /** A flag that accepts the address of an external engine, or `embedded` for the built-in log. */
-export function optionalEngineFlag(help: string): Flag<ChosenLog | undefined> {
+export function optionalEngineFlag(help: string): Flag<LogChoice | undefined> {
   return {
     ...engineFlag(help),
     parse: (name, text) => (text === "embedded" ? undefined : parseUrl(name, text)),
@@ -56,7 +56,7 @@ function withPassword(text: string, password = process.env.BAZAAR_LOG_PASSWORD):
   );
 }
 
-function parseUrl(name: string, given: string): ChosenLog {
+function parseUrl(name: string, given: string): LogChoice {
   const text = withPassword(given);
   const address = parseEngineUrl(text);
   // The error does not quote the address, which may contain a password.

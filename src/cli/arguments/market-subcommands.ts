@@ -35,7 +35,7 @@ export const marketSubcommands = {
       dialect: choice(dialectNames, "also serve the API of a published system (docs/published-systems.md)"),
       port: integer("N", [0, portMax], "public port; 0: any free port", 8_000),
       host: text("ADDRESS", "address to listen on", "127.0.0.1"),
-      "tls-cert": text("FILE", "speak HTTPS with this certificate and its chain (PEM), see docs/tls.md"),
+      "tls-cert": text("FILE", "serve HTTPS with this certificate and its chain (PEM), see docs/tls.md"),
       "tls-key": text(
         "FILE",
         "the certificate's private key (PEM); both files are read again when they change",
@@ -65,7 +65,7 @@ export const marketSubcommands = {
         "what replicates the market: embedded, an etcd cluster such as etcd://10.0.0.1:2379,10.0.0.2:2379, PostgreSQL such as postgres://user:password@10.0.0.1,10.0.0.2/database, or course, a published protocol for teaching, UNSAFE: it loses and duplicates orders",
       ),
       join: engineFlag(
-        "run a market of other hosts on this one too; the address is that of its --log, and the environment variable BAZAAR_SECRET its secret",
+        "join a market that other hosts run; give the address of its --log, and its secret in the environment variable BAZAAR_SECRET",
       ),
       "create-on": text(
         "NAME",
@@ -74,7 +74,7 @@ export const marketSubcommands = {
       "host-name": text("NAME", "name of this host among those of the market (default: the machine's)"),
       "host-address": text(
         "ADDRESS",
-        "address at which the market's other hosts reach this one (default: the one towards the engine)",
+        "address at which the market's other hosts reach this one (default: the local address of its connection to the engine)",
       ),
       frontends: integer(
         "N",
@@ -176,7 +176,8 @@ export const marketSubcommands = {
     ],
   }),
   drain: subcommand({
-    summary: "prepare this host for a stop: report not ready, hand over the leadership, and let requests end",
+    summary:
+      "prepare this host for a stop: report not ready, transfer the leadership, and let requests finish",
     flags: {
       grace: integer("SECONDS", [0, 3_600], "time for load balancers to notice; wait at least this long", 10),
       timeout: integer(
@@ -185,11 +186,11 @@ export const marketSubcommands = {
         "after that, wait at most this long for requests and the new leader",
         10,
       ),
-      undo: toggle("end the draining, as a restart does"),
+      undo: toggle("stop draining, as a restart does"),
       data,
     },
     notes: [
-      "Requests that still arrive are served. After a timeout the exit code is 1, and the host goes on draining.",
+      "Requests that still arrive are served. After a timeout the exit code is 1, and the host keeps draining.",
     ],
   }),
   down: subcommand({

@@ -115,7 +115,7 @@ test("a missing, empty, repeated or out-of-range value is refused", async () => 
   assert.match(await refusal("up", "--cache", "on"), /an integer from 0 to 100000, or off, not "on"/);
   assert.match(
     await refusal("up", "--log", "127.0.0.1:2379"),
-    /--log begins with etcd:\/\/ or postgres:\/\//,
+    /--log must begin with etcd:\/\/ or postgres:\/\//,
   );
   assert.match(await refusal("up", "--log-segment", "0.05"), /--log-segment must be a number from 0.0625/);
 });

@@ -12,7 +12,7 @@ import { type Environment, invocationOf } from "./invocation.ts";
 import type { SubcommandSpec } from "./subcommand-spec.ts";
 import { subcommands } from "./subcommand-table.ts";
 
-export interface Run {
+export interface ParsedSubcommand {
   readonly kind: "run";
   readonly subcommand: string;
   /** The texts of the flags, which settings.ts turns into values. */
@@ -20,10 +20,10 @@ export interface Run {
   readonly operands: readonly string[];
 }
 
-type Parsed =
+type ParsedCommandLine =
   | { readonly kind: "help"; readonly subcommand: string | undefined }
   | { readonly kind: "version" }
-  | Run;
+  | ParsedSubcommand;
 
 const isSubcommand = (word: string): boolean => Object.hasOwn(subcommands, word);
 export const specOf = (subcommand: string): SubcommandSpec => present(subcommands[subcommand], subcommand);
@@ -39,12 +39,12 @@ export function flagsOf(subcommand: string): Flags {
   return { ...(specOf(subcommand).settings === "all" && specOf("up").flags), ...listedFlags(subcommand) };
 }
 
-function unknownFlag(subcommand: string, flags: SubcommandSpec["flags"], name: string): Error {
+function unknownFlagFailure(subcommand: string, flags: SubcommandSpec["flags"], name: string): Error {
   const names = Object.keys(flags);
-  const meant = nearest(name, [...names, "help"]);
+  const suggestion = nearest(name, [...names, "help"]);
   return usageFailure(
     `${subcommand} has no flag --${name.slice(0, 80)}.`,
-    ...(meant === undefined ? [] : [`Did you mean --${meant}?`]),
+    ...(suggestion === undefined ? [] : [`Did you mean --${suggestion}?`]),
     `Its flags are ${names.map((known) => `--${known}`).join(", ")}; see \`${subcommand} --help\`.`,
   );
 }
@@ -75,7 +75,7 @@ function readFlag(flag: Flag, { name, value, inlineValue }: Extract<Token, { kin
   return value;
 }
 
-function parseSubcommand(subcommand: string, words: readonly string[]): Parsed {
+function parseSubcommand(subcommand: string, words: readonly string[]): ParsedCommandLine {
   const { operands: names = [] } = specOf(subcommand);
   const flags = flagsOf(subcommand);
   const given = new Map<string, readonly string[]>();
@@ -86,7 +86,7 @@ function parseSubcommand(subcommand: string, words: readonly string[]): Parsed {
     const { name } = token;
     if (name === "help" || token.rawName === "-h") return { kind: "help", subcommand };
     const flag = Object.hasOwn(flags, name) ? flags[name] : undefined;
-    if (flag === undefined) throw unknownFlag(subcommand, flags, name);
+    if (flag === undefined) throw unknownFlagFailure(subcommand, flags, name);
     const before = given.get(name) ?? [];
     if (before.length > 0 && !flag.isRepeatable) throw usageFailure(`--${name} is given twice.`);
     given.set(name, [...before, readFlag(flag, token)]);
@@ -130,7 +130,7 @@ export function requireFlagsPassedOn(
 }
 
 /** Throws `CommandFailure` with exit code 2. */
-export function parseCommandLine(words: readonly string[]): Parsed {
+export function parseCommandLine(words: readonly string[]): ParsedCommandLine {
   const [first, ...rest] = words;
   if (first === undefined || first === "--help" || first === "-h")
     return { kind: "help", subcommand: undefined };
@@ -144,16 +144,16 @@ export function parseCommandLine(words: readonly string[]): Parsed {
   }
   if (isSubcommand(first)) return parseSubcommand(first, rest);
   const names = publicSubcommands.map(([name]) => name);
-  const meant = otherWords.get(first) ?? nearest(first, names);
+  const suggestion = subcommandSuggestions.get(first) ?? nearest(first, names);
   throw usageFailure(
     `There is no subcommand ${quoteForMessage(first)}.`,
-    ...(meant === undefined ? [] : [`Did you mean \`${meant}\`?`]),
+    ...(suggestion === undefined ? [] : [`Did you mean \`${suggestion}\`?`]),
     `The subcommands are ${names.join(", ")}; see --help.`,
   );
 }
 
 /** Subcommands of other programs that people may try here. */
-const otherWords: ReadonlyMap<string, string> = new Map([
+const subcommandSuggestions: ReadonlyMap<string, string> = new Map([
   ["stop", "down"],
   ["quit", "down"],
   ["exit", "down"],
@@ -162,7 +162,7 @@ const otherWords: ReadonlyMap<string, string> = new Map([
 
 export const publicSubcommands = Object.entries(subcommands).filter(([, { internal }]) => internal !== true);
 
-function columns(rows: readonly (readonly [string, string])[]): string {
+function formatColumns(rows: readonly (readonly [string, string])[]): string {
   const width = Math.max(...rows.map(([left]) => left.length));
   return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}\n`).join("");
 }
@@ -172,7 +172,7 @@ export function helpText(subcommand: string | undefined): string {
     const rows = publicSubcommands.map(([name, { operands = [], summary }]): [string, string] => {
       return [[name, ...operands].join(" "), summary];
     });
-    return `bazaar: an order-and-inventory service that never oversells.\n\nUsage: bazaar <subcommand> [flags]\n\n${columns(rows)}\nbazaar <subcommand> --help lists the flags of a subcommand.\n`;
+    return `bazaar: an order-and-inventory service that never oversells.\n\nUsage: bazaar <subcommand> [flags]\n\n${formatColumns(rows)}\nbazaar <subcommand> --help lists the flags of a subcommand.\n`;
   }
   const { summary, operands = [], notes = [] } = specOf(subcommand);
   const rows = Object.entries(listedFlags(subcommand)).map(([name, flag]): [string, string] => {
@@ -181,5 +181,5 @@ export function helpText(subcommand: string | undefined): string {
     return [usage, flag.help + (hasDefault ? ` (default ${flag.default})` : "")];
   });
   const paragraphs = notes.map((note) => `\n${note}\n`).join("");
-  return `bazaar ${[subcommand, ...operands].join(" ")}: ${summary}\n\n${columns(rows)}${paragraphs}`;
+  return `bazaar ${[subcommand, ...operands].join(" ")}: ${summary}\n\n${formatColumns(rows)}${paragraphs}`;
 }

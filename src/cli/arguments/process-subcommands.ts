@@ -6,13 +6,13 @@ import { type ControlRequest, orderReplicasMax } from "../../processes/superviso
 import { engines } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { type SubcommandSpec, subcommand } from "./subcommand-spec.ts";
 
-const groupNames =
+const processNameHelp =
   "NAME is the name of a process as in `status`, or leader, followers (the other order replicas), frontends, catalogs or all.";
 
 /** Declares a subcommand that applies one action to each process of a group. */
-function forGroup(name: "start" | "pause" | "resume", summary: string): SubcommandSpec {
+function processGroupSubcommand(name: "start" | "pause" | "resume", summary: string): SubcommandSpec {
   const request = ([group = ""]: readonly string[]): ControlRequest => ({ verb: name, name: group });
-  return { summary, operands: ["NAME"], flags: { data }, notes: [groupNames], request };
+  return { summary, operands: ["NAME"], flags: { data }, notes: [processNameHelp], request };
 }
 
 function parseDelay(text: string): number {
@@ -26,12 +26,12 @@ export const processSubcommands = {
     summary: "kill a process (SIGKILL); the supervisor restarts it",
     operands: ["NAME"],
     flags: { "stay-down": toggle("do not restart it until `start NAME`"), data },
-    notes: [groupNames],
+    notes: [processNameHelp],
     request: ([name = ""], flags) => ({ verb: "kill", name, stayDown: flags["stay-down"] }),
   }),
-  start: forGroup("start", "start a process that is down or has failed"),
-  pause: forGroup("pause", "suspend a process (SIGSTOP) until `resume`"),
-  resume: forGroup("resume", "continue a paused process (SIGCONT)"),
+  start: processGroupSubcommand("start", "start a process that is down or has failed"),
+  pause: processGroupSubcommand("pause", "suspend a process (SIGSTOP) until `resume`"),
+  resume: processGroupSubcommand("resume", "continue a paused process (SIGCONT)"),
   cut: subcommand({
     summary: "block all traffic between two processes, as a network partition does, until `heal`",
     operands: ["A", "B"],
@@ -54,7 +54,7 @@ export const processSubcommands = {
       ),
       data,
     },
-    notes: ["`slow NAME 0` removes the delay. Connections of clients are not affected.", groupNames],
+    notes: ["`slow NAME 0` removes the delay. Connections of clients are not affected.", processNameHelp],
     request: ([name = "", ms = ""], { loss }) => ({ verb: "slow", name, delayMs: parseDelay(ms), loss }),
   }),
   heal: subcommand({

@@ -17,7 +17,9 @@ async function readText(path: string, subject: string): Promise<string> {
     throw usageFailure(`${subject} cannot be read: ${error.message.replace(/, \w+(?: '.*')?$/s, "")}.`);
   });
   if (bytes.length > fileBytesMax)
-    throw usageFailure(`${subject} has more than ${fileBytesMax / 1024} KiB. Is it the right file?`);
+    throw usageFailure(
+      `${subject} has more than ${fileBytesMax / 1024} KiB. Check that the path is correct.`,
+    );
   const saved = decodeTextFile(bytes);
   if (!saved.ok) throw usageFailure(`${subject} ${saved.problem}`);
   return saved.text;
@@ -45,21 +47,21 @@ export interface FileEntry {
   readonly line: number;
 }
 
-const example = 'Write one JSON object, such as { "port": 8000, "access": "shop" }.';
+const formatHint = 'Write one JSON object, such as { "port": 8000, "access": "shop" }.';
 
 const linesBefore = (text: string, offset: number): readonly string[] =>
   text.slice(0, offset).split(/\r\n?|\n/);
 
 /** Parses the top-level properties of a settings file. Errors do not quote the file, which may contain a password. */
 function propertiesOf(path: string, text: string): readonly Node[] {
-  if (text.trim() === "") throw usageFailure(`${path} is empty.`, example);
+  if (text.trim() === "") throw usageFailure(`${path} is empty.`, formatHint);
   const errors: ParseError[] = [];
   let root: Node | undefined;
   try {
     root = parseTree(text, errors, { allowTrailingComma: true });
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    throw usageFailure(`${path} is nested too deeply.`, example);
+    throw usageFailure(`${path} is nested too deeply.`, formatHint);
   }
   const [first] = errors;
   if (first !== undefined) {
@@ -67,15 +69,15 @@ function propertiesOf(path: string, text: string): readonly Node[] {
     const place = `line ${lines.length} column ${(lines.at(-1)?.length ?? 0) + 1}`;
     throw usageFailure(
       `${path} is not JSON at ${place}.`,
-      example,
-      'Keys and texts need straight double quotes, a backslash is written twice, and comments begin with "//".',
+      formatHint,
+      'Keys and strings need straight double quotes, backslashes must be doubled, and comments begin with "//".',
     );
   }
-  if (root?.type !== "object") throw usageFailure(`${path} is not an object.`, example);
+  if (root?.type !== "object") throw usageFailure(`${path} is not an object.`, formatHint);
   return root.children ?? [];
 }
 
-function adviceOnKey(key: string, keys: readonly string[]): string {
+function adviceForUnknownKey(key: string, keys: readonly string[]): string {
   const plain = key
     .replace(/([a-z])([A-Z])/g, "$1-$2")
     .toLowerCase()
@@ -87,8 +89,8 @@ function adviceOnKey(key: string, keys: readonly string[]): string {
     ),
   );
   if (secret !== undefined) return `Secrets are not kept in this file: set ${secret} or ${secret}_FILE.`;
-  const meant = nearest(plain.slice(0, 80), keys);
-  return meant === undefined ? `The keys are ${keys.join(", ")}.` : `Did you mean "${meant}"?`;
+  const suggestion = nearest(plain.slice(0, 80), keys);
+  return suggestion === undefined ? `The keys are ${keys.join(", ")}.` : `Did you mean "${suggestion}"?`;
 }
 
 const isScalar = ({ type }: Node): boolean => type === "string" || type === "number" || type === "boolean";
@@ -107,17 +109,21 @@ export async function readSettingsFile(
     const key = String(name?.value);
     const line = linesBefore(text, offset).length;
     const subject = `${quoteForMessage(key)} in ${path}, line ${line},`;
-    if (!keys.includes(key)) throw usageFailure(`${subject} is not a setting.`, adviceOnKey(key, keys));
+    if (!keys.includes(key))
+      throw usageFailure(`${subject} is not a setting.`, adviceForUnknownKey(key, keys));
     if (seen.has(key)) throw usageFailure(`${subject} appears twice.`, "Remove one of them.");
     seen.add(key);
     if (node === undefined || node.type === "null") continue;
     const list = node.type === "array" ? (node.children ?? []) : undefined;
     if (!(list ?? [node]).every(isScalar))
-      throw usageFailure(`${subject} must be a text, a number, true, false, or a list of texts.`);
+      throw usageFailure(`${subject} must be a string, a number, true, false, or a list of strings.`);
     const value = list?.map(textOf) ?? textOf(node);
     // A Windows path with single backslashes is valid JSON if they form escapes such as \t or \n.
     if (/\p{Cc}/u.test(`${value}`))
-      throw usageFailure(`${subject} has a control character.`, "Remove it. A backslash is written twice.");
+      throw usageFailure(
+        `${subject} has a control character.`,
+        "Remove it. In JSON, backslashes must be doubled.",
+      );
     entries.set(key, { value, line });
   }
   return entries;

@@ -7,7 +7,7 @@ import { CommandFailure } from "../../lib/command-line/command-failure.ts";
 import { envVariableOf, secretVariables } from "../../lib/command-line/setting.ts";
 import { bucketOf } from "../../storage/archive/objects/location.ts";
 import { parseCommandLine, specOf } from "./parse.ts";
-import { misspeltVariables, type Resolved, resolveFlags } from "./settings.ts";
+import { misspeltVariableWarnings, type ResolvedFlags, resolveFlags } from "./settings.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "bazaar-settings-"));
 after(() => rmSync(directory, { recursive: true }));
@@ -21,7 +21,7 @@ function file(content: string | Uint8Array): string {
 
 const withFile = (settings: object): NodeJS.ProcessEnv => ({ BAZAAR_CONFIG: file(JSON.stringify(settings)) });
 
-async function resolved(command: string, environment: NodeJS.ProcessEnv): Promise<Resolved> {
+async function resolved(command: string, environment: NodeJS.ProcessEnv): Promise<ResolvedFlags> {
   const parsed = parseCommandLine(command.split(" "));
   assert.ok(parsed.kind === "run");
   return await resolveFlags(parsed, environment);
@@ -88,9 +88,12 @@ test("unrelated environment variables are ignored silently, but a misspelt setti
     ...{ BAZAAR_URL: "http://shop", BAZAAR_KEY: "k", BAZAAR_FLAGS: "--lab", BAZAAR_TEST_SEED: "1" },
   };
   await assertFlags("up", { ...foreign, ...withFile({ port: 9 }) }, { port: 9, host: "127.0.0.1" });
-  assert.deepEqual(misspeltVariables(foreign), []);
-  assert.match(misspeltVariables({ BAZAAR_ACESS: "shop" }).join(), /Did you mean BAZAAR_ACCESS\?/);
-  assert.match(misspeltVariables({ BAZAAR_TLS_KEY_FILE: "k" }).join(), /Did you mean BAZAAR_TLS_KEY\?/);
+  assert.deepEqual(misspeltVariableWarnings(foreign), []);
+  assert.match(misspeltVariableWarnings({ BAZAAR_ACESS: "shop" }).join(), /Did you mean BAZAAR_ACCESS\?/);
+  assert.match(
+    misspeltVariableWarnings({ BAZAAR_TLS_KEY_FILE: "k" }).join(),
+    /Did you mean BAZAAR_TLS_KEY\?/,
+  );
 });
 
 test("subcommands other than up take only the data directory from the settings", async () => {
@@ -153,7 +156,7 @@ test("the error for an invalid setting names its source", async () => {
     ['{"token": "t"}', /set BAZAAR_TOKEN or BAZAAR_TOKEN_FILE/],
     ['{"port": 1,\n"port": 2}', /line 2, appears twice/],
     ['{"port": [1]}', /one value, not a list/],
-    ['{"port": {}}', /must be a text/],
+    ['{"port": {}}', /must be a string/],
     ['{"data": ""}', /must not be empty/],
     ['{"data": "C:\\temp"}', /control character/],
     ["port: 1", /not JSON at line 1 column 1/],

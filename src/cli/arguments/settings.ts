@@ -17,12 +17,12 @@ import {
 import { nearest } from "../../lib/nearest.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
 import type { Environment } from "./invocation.ts";
-import { flagsOf, type Run, specOf } from "./parse.ts";
+import { flagsOf, type ParsedSubcommand, specOf } from "./parse.ts";
 
 /** The sources of settings, in order of precedence. */
 const sources = ["flag", "variable", "file"] as const;
 
-interface Given {
+interface RawSetting {
   /** The unparsed values. Only a repeatable flag has several. The value of a switch is a word for yes or no. */
   readonly texts: readonly string[];
   readonly source: (typeof sources)[number];
@@ -30,7 +30,7 @@ interface Given {
   readonly origin: string;
 }
 
-export interface Resolved {
+export interface ResolvedFlags {
   readonly flags: Readonly<Record<string, unknown>>;
   /** The settings that the subcommand takes, with secrets hidden. */
   readonly settings: readonly SettingInForce[];
@@ -38,7 +38,7 @@ export interface Resolved {
 
 const upFlags = specOf("up").flags;
 /** Environment variables that `config` shows although they have no corresponding flag. */
-const plainVariables = [
+const displayedVariables = [
   "AWS_REGION",
   "AWS_DEFAULT_REGION",
   "AWS_ENDPOINT_URL",
@@ -77,17 +77,17 @@ async function loadSecrets(
       if (name.startsWith("AWS_") && isRereadable(path))
         environment[sourceFileVariable(name)] = resolve(path);
       loaded.push({ name, value: secretPlaceholder, source: "file", origin: resolve(path) });
-    } else loaded.push(variableInForce(name, environment[name] && secretPlaceholder));
+    } else loaded.push(effectiveVariable(name, environment[name] && secretPlaceholder));
   }
   return loaded;
 }
 
-function variableInForce(name: string, value: string | undefined): SettingInForce {
+function effectiveVariable(name: string, value: string | undefined): SettingInForce {
   if (!value) return { name, value: null, source: "default" };
   return { name, value: withoutPassword(value), source: "variable", origin: name };
 }
 
-function fromVariable(name: string, environment: Environment): Given | undefined {
+function fromVariable(name: string, environment: Environment): RawSetting | undefined {
   const origin = envVariableOf(name);
   const text = environment[origin]?.trim();
   // For a Service named bazaar, Kubernetes sets BAZAAR_PORT=tcp://10.0.0.1:8000 in every pod.
@@ -97,20 +97,23 @@ function fromVariable(name: string, environment: Environment): Given | undefined
 }
 
 /** Resolves a value against `directory` if the flag's placeholder shows that the value is a path. */
-function withBase(directory: string, { placeholder = "" }: Flag, text: string): string {
+function resolveIfPath(directory: string, { placeholder = "" }: Flag, text: string): string {
   const isName =
     text === "" || text.includes("://") || (placeholder === "NAME|FILE" && builtinMarkets.has(text));
   return /\b(FILE|DIR)\b/.test(placeholder) && !isName ? resolve(directory, text) : text;
 }
 
-async function fromFile({ texts: [path = ""], origin }: Given): Promise<ReadonlyMap<string, Given>> {
+async function fromFile({
+  texts: [path = ""],
+  origin,
+}: RawSetting): Promise<ReadonlyMap<string, RawSetting>> {
   const { readSettingsFile } = await import("./settings-files.ts");
-  const found = new Map<string, Given>();
+  const found = new Map<string, RawSetting>();
   for (const [name, { value, line }] of await readSettingsFile(path, origin, Object.keys(upFlags))) {
     const flag = present(upFlags[name], name);
     if (typeof value !== "string" && !flag.isRepeatable)
       throw usageFailure(`"${name}" in ${path}, line ${line}, must be one value, not a list.`);
-    const texts = [value].flat().map((text) => withBase(dirname(path), flag, text));
+    const texts = [value].flat().map((text) => resolveIfPath(dirname(path), flag, text));
     found.set(name, { texts, source: "file", origin: `${resolve(path)}, line ${line}` });
   }
   return found;
@@ -120,7 +123,7 @@ async function fromFile({ texts: [path = ""], origin }: Given): Promise<Readonly
  * `--log` and `--join` both name the log, so the source with higher precedence wins. A subcommand that has no `--join`
  * flag treats that setting as `--log`.
  */
-function settleLog(given: Map<string, Given>, flags: Flags): void {
+function reconcileLogAndJoin(given: Map<string, RawSetting>, flags: Flags): void {
   const [log, join] = [given.get("log"), given.get("join")];
   if (join === undefined) return;
   if (log !== undefined && log.source !== join.source)
@@ -128,15 +131,15 @@ function settleLog(given: Map<string, Given>, flags: Flags): void {
   if (flags.join === undefined && given.has("join")) given.set("log", join);
 }
 
-async function gather(
-  { subcommand, given: words }: Run,
+async function collectRawSettings(
+  { subcommand, given: words }: ParsedSubcommand,
   environment: Environment,
-): Promise<Map<string, Given>> {
-  const given = new Map<string, Given>();
+): Promise<Map<string, RawSetting>> {
+  const given = new Map<string, RawSetting>();
   for (const [name, texts] of words) given.set(name, { texts, source: "flag", origin: `--${name}` });
   const names = settingsTakenBy(subcommand);
-  const fill = (wanted: readonly string[], find: (name: string) => Given | undefined): void => {
-    for (const name of wanted) {
+  const fill = (settingNames: readonly string[], find: (name: string) => RawSetting | undefined): void => {
+    for (const name of settingNames) {
       const found = given.get(name) ?? find(name);
       if (found !== undefined) given.set(name, found);
     }
@@ -148,11 +151,11 @@ async function gather(
     const entries = await fromFile(file);
     fill(names, (name) => entries.get(name));
   }
-  settleLog(given, flagsOf(subcommand));
+  reconcileLogAndJoin(given, flagsOf(subcommand));
   return given;
 }
 
-function valueFrom(name: string, flag: Flag, { texts }: Given): unknown {
+function parseSettingValue(name: string, flag: Flag, { texts }: RawSetting): unknown {
   const [first = ""] = texts;
   if (flag.isRepeatable) return texts.flatMap((text) => flag.parse(name, text));
   if (flag.placeholder !== undefined || /^(true|yes|on|1)$/i.test(first)) return flag.parse(name, first);
@@ -163,8 +166,13 @@ function valueFrom(name: string, flag: Flag, { texts }: Given): unknown {
 const withoutPassword = (text: string): string =>
   text.replace(/(:\/\/[^:/]*):.*@/s, `$1:${secretPlaceholder}@`);
 
-function inForce(name: string, flag: Flag, parsed: unknown, given: Given | undefined): SettingInForce {
-  const show = (text: string): string => withoutPassword(withBase(".", flag, text));
+function effectiveSetting(
+  name: string,
+  flag: Flag,
+  parsed: unknown,
+  given: RawSetting | undefined,
+): SettingInForce {
+  const show = (text: string): string => withoutPassword(resolveIfPath(".", flag, text));
   const [text] = given?.texts ?? [flag.defaultText ?? (typeof parsed === "string" ? parsed : undefined)];
   const isPlain = typeof parsed === "boolean" || (typeof parsed === "number" && text !== "off");
   const single = isPlain ? parsed : text === undefined ? null : show(text);
@@ -178,7 +186,7 @@ function inForce(name: string, flag: Flag, parsed: unknown, given: Given | undef
  * Returns warnings about variables that look like misspelt settings. Other unknown variables are ignored, because shops
  * and Kubernetes set their own.
  */
-export function misspeltVariables(environment: Environment): readonly string[] {
+export function misspeltVariableWarnings(environment: Environment): readonly string[] {
   const prefix = envVariableOf("");
   const secrets = secretVariables.filter((name) => name.startsWith(prefix));
   const known = [
@@ -190,17 +198,17 @@ export function misspeltVariables(environment: Environment): readonly string[] {
   return Object.keys(environment).flatMap((name) => {
     if (!name.startsWith(prefix) || known.includes(name) || !environment[name]) return [];
     const ending = name.slice(prefix.length, 80).toUpperCase();
-    const meant = endings.find((one) => ending === `${one}_FILE`) ?? nearest(ending, endings);
-    return meant === undefined
+    const suggestion = endings.find((one) => ending === `${one}_FILE`) ?? nearest(ending, endings);
+    return suggestion === undefined
       ? []
-      : `${name} is not a setting, and is ignored. Did you mean ${prefix}${meant}?`;
+      : `${name} is not a setting, and is ignored. Did you mean ${prefix}${suggestion}?`;
   });
 }
 
 type Origin = Pick<SettingInForce, "name" | "source" | "origin">;
 
 /** Error messages name settings by their flags. Adds the origin of each such setting that came from a variable or a file. */
-export function withOrigins(failure: CommandFailure, settings: readonly Origin[]): CommandFailure {
+export function withSettingOrigins(failure: CommandFailure, settings: readonly Origin[]): CommandFailure {
   const { exitCode, message, advice } = failure;
   const named = new Set([message, ...advice].join(" ").match(/--[a-z][a-z-]*/g));
   const origins = settings.flatMap(({ name, source, origin }) =>
@@ -212,24 +220,30 @@ export function withOrigins(failure: CommandFailure, settings: readonly Origin[]
 }
 
 /** Resolves a subcommand's flags from all sources, and loads secret files into `environment`. Throws `CommandFailure`. */
-export async function resolveFlags(run: Run, environment: NodeJS.ProcessEnv): Promise<Resolved> {
+export async function resolveFlags(
+  run: ParsedSubcommand,
+  environment: NodeJS.ProcessEnv,
+): Promise<ResolvedFlags> {
   const names = settingsTakenBy(run.subcommand);
   // Most subcommands only call a running market, and their user may not be allowed to read the other secrets.
   const needed = specOf(run.subcommand).settings === undefined ? ["BAZAAR_TOKEN"] : secretVariables;
   const secrets = await loadSecrets(names.length === 0 ? [] : needed, environment);
-  const given = await gather(run, environment);
+  const given = await collectRawSettings(run, environment);
   const flags: Record<string, unknown> = {};
   const settings: SettingInForce[] = [];
   for (const [name, flag] of Object.entries(flagsOf(run.subcommand))) {
     const found = given.get(name);
     try {
-      const value = found === undefined ? flag.default : valueFrom(name, flag, found);
+      const value = found === undefined ? flag.default : parseSettingValue(name, flag, found);
       if (name !== "config") flags[name] = value;
-      if (name === "config" || names.includes(name)) settings.push(inForce(name, flag, value, found));
+      if (name === "config" || names.includes(name))
+        settings.push(effectiveSetting(name, flag, value, found));
     } catch (error) {
-      throw error instanceof CommandFailure && found ? withOrigins(error, [{ name, ...found }]) : error;
+      throw error instanceof CommandFailure && found
+        ? withSettingOrigins(error, [{ name, ...found }])
+        : error;
     }
   }
-  const plain = plainVariables.map((name) => variableInForce(name, environment[name]));
+  const plain = displayedVariables.map((name) => effectiveVariable(name, environment[name]));
   return { flags, settings: [...settings, ...secrets, ...plain] };
 }

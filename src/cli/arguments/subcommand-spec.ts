@@ -20,7 +20,7 @@ export interface SubcommandProgram {
 export const subcommand = <Given extends Flags>(spec: SubcommandSpec<Given>): SubcommandSpec<Given> => spec;
 
 export const replicaCounts = ["1", "3", "5"] as const;
-export const anyNumber = Number.MAX_SAFE_INTEGER;
+export const integerMax = Number.MAX_SAFE_INTEGER;
 export const portMax = 65_535;
 
 export const archiveFlags = {

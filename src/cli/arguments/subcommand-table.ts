@@ -11,15 +11,20 @@ import { marketSubcommands } from "./market-subcommands.ts";
 import { processSubcommands } from "./process-subcommands.ts";
 import type { SubcommandSpec } from "./subcommand-spec.ts";
 
-const ownSubcommands = { ...marketSubcommands, ...processSubcommands, ...labSubcommands, ...dataSubcommands };
+const coreSubcommands = {
+  ...marketSubcommands,
+  ...processSubcommands,
+  ...labSubcommands,
+  ...dataSubcommands,
+};
 
-export type FlagsOf<Name extends keyof typeof ownSubcommands> = FlagValues<
-  (typeof ownSubcommands)[Name]["flags"]
+export type FlagsOf<Name extends keyof typeof coreSubcommands> = FlagValues<
+  (typeof coreSubcommands)[Name]["flags"]
 >;
 
 /** All subcommands by name, in the order of `--help`. */
 export const subcommands: Readonly<Record<string, SubcommandSpec>> = Object.fromEntries(
-  Object.entries<SubcommandSpec>(ownSubcommands).flatMap((own) => {
+  Object.entries<SubcommandSpec>(coreSubcommands).flatMap((own) => {
     const following = featureSubcommands.filter(({ after = "heal" }) => after === own[0]);
     return [own, ...following.map((each) => [each.name, each] as const)];
   }),

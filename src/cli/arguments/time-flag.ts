@@ -3,7 +3,7 @@ import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { dayMs, parseIsoTime } from "../../lib/iso-time.ts";
 
 /** A date without a time is interpreted in the local time zone. At the end of a period, it includes the entire day. */
-export function timeOf(flag: "from" | "to" | "until", text: string): string {
+export function parseTimeFlag(flag: "from" | "to" | "until", text: string): string {
   const exact = parseIsoTime(text);
   if (exact !== undefined) return new Date(exact).toISOString();
   const isDay = /^\d{4}-\d\d-\d\d$/.test(text);

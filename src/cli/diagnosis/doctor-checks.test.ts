@@ -6,7 +6,7 @@ import type { Sample } from "../../protocol/metrics.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { clusterOf as plainCluster } from "../../ui/model/cluster.test-support.ts";
 import type { ProcessRow } from "../../ui/model/majority.ts";
-import { diagnose, type Facts } from "./doctor-checks.ts";
+import { type DoctorFacts, diagnose } from "./doctor-checks.ts";
 
 const disk = { dataBytes: 2 ** 20, freeBytes: 2 ** 30, totalBytes: 2 ** 32, fullInSeconds: 4 * 86_400 };
 const disks = [disk, { ...disk, host: "b" }];
@@ -21,7 +21,10 @@ const clusterOf: typeof plainCluster = (changes = {}, others = {}) => {
   return plainCluster({ ...changes, ...Object.fromEntries(replicas) }, others);
 };
 
-function archivedAs(report: Partial<ArchiveStatus> | undefined, ids = [1, 2, 3]): Pick<Facts, "cluster"> {
+function archivedAs(
+  report: Partial<ArchiveStatus> | undefined,
+  ids = [1, 2, 3],
+): Pick<DoctorFacts, "cluster"> {
   const rows = ids.map((id) => [`order-${id}`, { archive: report && { ...archive, ...report } }]);
   return { cluster: clusterOf(Object.fromEntries(rows)) };
 }
@@ -29,11 +32,11 @@ function archivedAs(report: Partial<ArchiveStatus> | undefined, ids = [1, 2, 3])
 const frontendWith = (
   row: Partial<ProcessRow>,
   others: Partial<ClusterStatus> = {},
-): Pick<Facts, "cluster"> => ({
+): Pick<DoctorFacts, "cluster"> => ({
   cluster: clusterOf({ "frontend-1": { access: "shop", ...row } }, { disks, ...others }),
 });
 
-function measured(name: string, value: Sample["value"], labels = {}): Pick<Facts, "metrics"> {
+function measured(name: string, value: Sample["value"], labels = {}): Pick<DoctorFacts, "metrics"> {
   const samples = [
     { name, value, labels } as Sample,
     { name: "bazaar_connections_max", value: 20_000 } as const,
@@ -41,13 +44,13 @@ function measured(name: string, value: Sample["value"], labels = {}): Pick<Facts
   return { metrics: [{ process: "frontend-1", role: "frontend", samples }] };
 }
 
-function writes(quick: number, slow: number): Pick<Facts, "metrics"> {
+function writes(quick: number, slow: number): Pick<DoctorFacts, "metrics"> {
   const durations = new DurationHistogram();
   for (let i = 0; i < quick + slow; i++) durations.add(i < quick ? 100 : 101);
   return measured("bazaar_log_write_duration_seconds", durations.counts());
 }
 
-const healthy: Facts = {
+const healthy: DoctorFacts = {
   ...frontendWith({}),
   ...measured("bazaar_certificate_left_seconds", 7 * 86_400),
   fileSystemProblem: undefined,
@@ -78,7 +81,7 @@ test("facts that only lead to suggestions may be missing without changing the ex
 });
 
 test("each fault is found once, under its topic", () => {
-  const cases: readonly (readonly [Partial<Facts>, ...string[]])[] = [
+  const cases: readonly (readonly [Partial<DoctorFacts>, ...string[]])[] = [
     [{ access: { kind: "shop" } }, "notice access: Strangers can see your sales figures"],
     [{ retiredItems: [{ name: "Draft" }] }, "notice access: Strangers can see retired items"],
     [frontendWith({ access: "open" }), "warning access: The market is open"],
@@ -154,7 +157,10 @@ test("each fault is found once, under its topic", () => {
       measured("bazaar_connections_max", 896),
       "warning limits: A front-end of this host serves only 896 connections",
     ],
-    [measured("bazaar_purchase_counts", 950_001), "warning limits: The counts of customers are almost full"],
+    [
+      measured("bazaar_purchase_counts", 950_001),
+      "warning limits: The table of purchases per customer is almost full",
+    ],
     [
       { webhooks: [{ id: 4, status: "failing", error: "500" }] },
       "warning webhooks: Deliveries to webhook 4 fail",
@@ -183,7 +189,7 @@ test("doctor reports a group without a spare replica, and names the command to r
   });
   assert.deepEqual(
     findings.map(({ title }) => title),
-    ["order-1 is down", "No order replica may fail"],
+    ["order-1 is down", "The market cannot survive the failure of an order replica"],
   );
   assert.equal(findings[0]?.advice, "Start it. Run `bazaar start order-1`.");
 });

@@ -3,7 +3,7 @@
  * that would matter only during a sale. A check with a matching alert in docs/alerts.yml uses that alert's threshold.
  */
 import { type DurationCounts, durationBounds } from "../../lib/duration-histogram.ts";
-import { isDiskShort } from "../../processes/supervisor/data-directory/disk-usage.ts";
+import { isDiskSpaceLow } from "../../processes/supervisor/data-directory/disk-usage.ts";
 import type { ProcessMetrics, Sample } from "../../protocol/metrics.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { count } from "../../protocol/process-events.ts";
@@ -17,9 +17,9 @@ import {
   type Topic,
   topics,
 } from "../../ui/model/problems.ts";
-import { diskText, rulesNote } from "../output/status-text.ts";
+import { diskText, pendingUpgradeNote } from "../output/status-text.ts";
 
-export interface Facts {
+export interface DoctorFacts {
   readonly cluster: ClusterStatus;
   /** The metrics of all hosts. */
   readonly metrics: readonly ProcessMetrics[];
@@ -40,7 +40,7 @@ export interface Facts {
 }
 
 /** What `doctor --json` prints. */
-export interface Report {
+export interface DoctorReport {
   /** The findings, sorted with the most important first. */
   readonly findings: readonly (Required<Omit<Problem, "remedy">> & { readonly advice?: string })[];
   /** The topics whose facts are incomplete. */
@@ -48,7 +48,7 @@ export interface Report {
   readonly passed: readonly Topic[];
 }
 
-type Check = (facts: Facts) => readonly Problem[];
+type Check = (facts: DoctorFacts) => readonly Problem[];
 
 const daySeconds = 24 * 3_600;
 
@@ -64,7 +64,7 @@ const thresholds = {
 } as const;
 
 /** The samples of a metric, each with the name of its process and a text for its host. */
-function samplesOf({ cluster, metrics }: Facts, name: string) {
+function samplesOf({ cluster, metrics }: DoctorFacts, name: string) {
   return metrics.flatMap(({ process, samples }) => {
     const host = hostText(cluster.processes.find((row) => row.name === process) ?? {});
     return samples
@@ -73,13 +73,13 @@ function samplesOf({ cluster, metrics }: Facts, name: string) {
   });
 }
 
-const gaugesOf = (facts: Facts, name: string) =>
+const gaugesOf = (facts: DoctorFacts, name: string) =>
   samplesOf(facts, name).flatMap(({ value, ...sample }) =>
     typeof value === "number" ? [{ ...sample, value }] : [],
   );
 
 /** Checks whether the market can survive a failure. A total outage is already reported by the cluster status. */
-const redundancy: Check = ({ cluster }) => {
+const checkRedundancy: Check = ({ cluster }) => {
   if (quorumStatusOf(cluster).spare !== 0) return [];
   if (cluster.standalone) {
     const meaning =
@@ -88,25 +88,25 @@ const redundancy: Check = ({ cluster }) => {
   }
   const more = keepsLog(cluster)
     ? "add replicas with `bazaar member add`, up to an odd number"
-    : "join further hosts";
+    : "add more hosts";
   return [
     {
       severity: "warning",
-      title: "No order replica may fail",
-      meaning: "The next failure of one stops orders.",
-      remedy: { advice: `Bring back those that are missing, or ${more}.` },
+      title: "The market cannot survive the failure of an order replica",
+      meaning: "If one more order replica fails, the market stops taking orders.",
+      remedy: { advice: `Restart the missing replicas, or ${more}.` },
     },
   ];
 };
 
-const rules: Check = ({ cluster }) => {
-  const note = rulesNote(cluster).trim();
+const checkRulesVersion: Check = ({ cluster }) => {
+  const note = pendingUpgradeNote(cluster).trim();
   return note === ""
     ? []
     : [{ severity: "notice", title: "An upgrade is not complete", meaning: `T${note.slice(1)}.` }];
 };
 
-const openAccess: Check = ({ cluster }) => {
+const checkOpenAccess: Check = ({ cluster }) => {
   const { kinds, warnings } = accessStatus(cluster);
   // Avoid a duplicate: front-ends already warn when they detect that an open market is publicly reachable.
   if (!kinds.includes("open") || warnings.some((warning) => warning.startsWith("The market is open")))
@@ -122,7 +122,7 @@ const openAccess: Check = ({ cluster }) => {
   ];
 };
 
-const checkoutKey: Check = ({ cluster, keys }) => {
+const checkCheckoutKey: Check = ({ cluster, keys }) => {
   if (typeof keys === "string" || accessStatus(cluster).kinds.every((kind) => kind === "open")) return [];
   if (keys.some(({ status, scopes }) => status !== "revoked" && scopes.includes("checkout"))) return [];
   return [
@@ -130,26 +130,26 @@ const checkoutKey: Check = ({ cluster, keys }) => {
       topic: "access",
       severity: "warning",
       title: "No key has the scope checkout",
-      meaning: "Your shop can order only with a token that may do everything.",
+      meaning: "Your shop can place orders only with a token that has every permission.",
       remedy: { advice: "Give it a key: `bazaar key add web --scope checkout`." },
     },
   ];
 };
 
-const publicFigures: Check = ({ access }) => {
+const checkPublicSalesFigures: Check = ({ access }) => {
   if (typeof access === "string" || access.kind === "open" || access.hideSalesFigures) return [];
   return [
     {
       topic: "access",
       severity: "notice",
       title: `${access.kind === "shop" ? "Strangers" : "Buyers"} can see your sales figures`,
-      meaning: "Prices and units sold give your revenue.",
+      meaning: "Your revenue can be calculated from prices and units sold.",
       remedy: { advice: "To hide them, run `bazaar access --sales-figures hidden` (docs/access.md)." },
     },
   ];
 };
 
-const publicDrafts: Check = ({ access, retiredItems }) => {
+const checkVisibleRetiredItems: Check = ({ access, retiredItems }) => {
   if (typeof access === "string" || access.kind === "open" || typeof retiredItems === "string") return [];
   const visible = retiredItems.find(({ hidden }) => !hidden);
   if (visible === undefined) return [];
@@ -165,7 +165,7 @@ const publicDrafts: Check = ({ access, retiredItems }) => {
 };
 
 /** These are notices, because the settings may be intended, and scripts rely on the exit code. */
-const saleSettings: Check = ({ saleWarnings }) =>
+const checkSaleSettings: Check = ({ saleWarnings }) =>
   (typeof saleWarnings === "string" ? [] : saleWarnings).map(({ title, meaning, advice }) => ({
     topic: "sales",
     severity: "notice",
@@ -174,21 +174,21 @@ const saleSettings: Check = ({ saleWarnings }) =>
     remedy: { advice },
   }));
 
-const encryption: Check = ({ cluster }) =>
+const checkEncryption: Check = ({ cluster }) =>
   cluster.processes
     .filter(({ isUnencrypted }) => isUnencrypted)
     .map((row) => ({
       topic: "tls",
       severity: "warning",
       title: `Other machines reach ${hostText(row)} without TLS`,
-      meaning: "Keys and buyers' tokens can be read on the way.",
+      meaning: "Keys and buyers' tokens can be read in transit.",
       remedy: {
         advice:
-          "Start it with --tls-cert and --tls-key, or name the proxy that speaks TLS with --trust-proxy (docs/tls.md).",
+          "Start it with --tls-cert and --tls-key, or name the proxy that terminates TLS with --trust-proxy (docs/tls.md).",
       },
     }));
 
-const certificates: Check = (facts) =>
+const checkCertificateExpiry: Check = (facts) =>
   gaugesOf(facts, "bazaar_certificate_left_seconds")
     .filter(({ value }) => value < thresholds.certificateSeconds)
     .map(({ host, value }) => ({
@@ -199,7 +199,7 @@ const certificates: Check = (facts) =>
       remedy: { advice: "Replace the files of --tls-cert and --tls-key. No restart is needed." },
     }));
 
-const archive: Check = ({ cluster }) => {
+const checkArchiveEnabled: Check = ({ cluster }) => {
   const lacking = cluster.processes.filter(
     (row) => row.role === "order" && row.position !== undefined && row.life === "ready" && !row.archive,
   );
@@ -207,19 +207,19 @@ const archive: Check = ({ cluster }) => {
     topic: "archive",
     severity: "warning",
     title: `T${hostText(row).slice(1)} writes no archive`,
-    meaning: "A lost market or a wrong import costs all orders since the last backup.",
+    meaning: "If the data is lost, or an import must be undone, all orders since the last backup are lost.",
     remedy: { advice: "Start it with --archive (docs/backups.md)." },
   }));
 };
 
-const archiveDisk: Check = ({ isArchiveBesideData }) => {
+const checkArchiveDisk: Check = ({ isArchiveBesideData }) => {
   if (!isArchiveBesideData) return [];
   return [
     {
       topic: "archive",
       severity: "notice",
       title: "The archive shares a disk with the data",
-      meaning: "It can undo a mistake, but it would be lost with that disk.",
+      meaning: "The archive can undo a mistake, but a failure of that disk would destroy both.",
       remedy: {
         advice: "Set `archive` to a directory on another disk, or to s3://BUCKET/PATH (docs/backups.md).",
       },
@@ -227,8 +227,8 @@ const archiveDisk: Check = ({ isArchiveBesideData }) => {
   ];
 };
 
-const diskSpace: Check = ({ cluster: { disks = [] } }) =>
-  disks.filter(isDiskShort).map((disk) => ({
+const checkDiskSpace: Check = ({ cluster: { disks = [] } }) =>
+  disks.filter(isDiskSpaceLow).map((disk) => ({
     topic: "disks",
     severity: "warning",
     title: `The disk of ${hostText(disk)} is running out of space`,
@@ -236,7 +236,7 @@ const diskSpace: Check = ({ cluster: { disks = [] } }) =>
     remedy: { advice: "Enlarge the disk, or free some space (docs/troubleshooting.md)." },
   }));
 
-const fileSystem: Check = ({ fileSystemProblem }) => {
+const checkFileSystem: Check = ({ fileSystemProblem }) => {
   if (fileSystemProblem === undefined) return [];
   return [
     {
@@ -255,7 +255,7 @@ function isSlow({ counts }: DurationCounts): boolean {
   return sum(counts) >= thresholds.writes && 100 * sum(slow) > sum(counts);
 }
 
-const logWrites: Check = (facts) => {
+const checkLogWriteLatency: Check = (facts) => {
   const [topic, what] = keepsLog(facts.cluster)
     ? (["disks", "its disk"] as const)
     : (["engine", "the engine's disks and the network to it"] as const);
@@ -270,33 +270,33 @@ const logWrites: Check = (facts) => {
     }));
 };
 
-const openFiles: Check = (facts) =>
+const checkOpenFilesLimit: Check = (facts) =>
   gaugesOf(facts, "bazaar_connections_max")
     .filter(({ value }) => value < thresholds.connections)
     .map(({ host, value }) => ({
       topic: "limits",
       severity: "warning",
       title: `A front-end of ${host} serves only ${value} connections`,
-      meaning: "Its limit on open files is low. Further buyers are refused.",
+      meaning: "Its limit on open files is low, so it refuses additional connections.",
       remedy: {
         advice:
-          "Start it with a higher one: `ulimit -n 65536`, LimitNOFILE=65536 under systemd, or --ulimit nofile=65536 in a container.",
+          "Start it with a higher limit: `ulimit -n 65536`, LimitNOFILE=65536 under systemd, or --ulimit nofile=65536 in a container.",
       },
     }));
 
-const purchaseCounts: Check = (facts) =>
+const checkPurchaseCounts: Check = (facts) =>
   gaugesOf(facts, "bazaar_purchase_counts")
     .filter(({ value }) => value > thresholds.purchaseCounts)
     .map(() => ({
       topic: "limits",
       severity: "warning",
-      title: "The counts of customers are almost full",
+      title: "The table of purchases per customer is almost full",
       meaning: "At the limit, new buyers of items with maxPerCustomer are refused.",
       remedy: { advice: "Retire the items of past sales, or remove their maxPerCustomer." },
     }));
 
 /** A webhook's URL is left out, because its path may be a secret. */
-const failingWebhooks: Check = ({ webhooks }) =>
+const checkFailingWebhooks: Check = ({ webhooks }) =>
   (typeof webhooks === "string" ? [] : webhooks)
     .filter(({ status }) => status !== "active")
     .map(({ id, status, error }) => ({
@@ -310,31 +310,40 @@ const failingWebhooks: Check = ({ webhooks }) =>
       },
     }));
 
-const laggingWebhooks: Check = (facts) =>
+const checkLaggingWebhooks: Check = (facts) =>
   gaugesOf(facts, "bazaar_webhook_lag_seconds")
     .filter(({ value }) => value > thresholds.webhookLagSeconds)
     .map(({ labels, value }) => ({
       topic: "webhooks",
       severity: "warning",
       title: `Webhook ${labels?.webhook} is behind`,
-      meaning: `It lacks changes that are ${Math.round(value / 60)} minutes old.`,
-      remedy: { advice: "Make its receiver answer, or answer faster." },
+      meaning: `Its oldest undelivered change is ${Math.round(value / 60)} minutes old.`,
+      remedy: { advice: "Check that its receiver is reachable and responds quickly." },
     }));
 
 const checks: readonly Check[] = [
   ({ cluster }) => problemsOf(cluster),
-  ...[redundancy, rules, openAccess, checkoutKey, encryption, certificates, diskSpace, fileSystem],
   ...[
-    logWrites,
-    archive,
-    archiveDisk,
-    openFiles,
-    purchaseCounts,
-    failingWebhooks,
-    laggingWebhooks,
-    publicFigures,
-    publicDrafts,
-    saleSettings,
+    checkRedundancy,
+    checkRulesVersion,
+    checkOpenAccess,
+    checkCheckoutKey,
+    checkEncryption,
+    checkCertificateExpiry,
+    checkDiskSpace,
+    checkFileSystem,
+  ],
+  ...[
+    checkLogWriteLatency,
+    checkArchiveEnabled,
+    checkArchiveDisk,
+    checkOpenFilesLimit,
+    checkPurchaseCounts,
+    checkFailingWebhooks,
+    checkLaggingWebhooks,
+    checkPublicSalesFigures,
+    checkVisibleRetiredItems,
+    checkSaleSettings,
   ],
 ];
 
@@ -344,7 +353,7 @@ function asFinding({
   title,
   meaning,
   remedy,
-}: Problem): Report["findings"][number] {
+}: Problem): DoctorReport["findings"][number] {
   if (remedy === undefined) return { topic, severity, title, meaning };
   const { advice, request } = remedy;
   const operand = request !== undefined && "name" in request ? ` ${request.name}` : "";
@@ -352,44 +361,48 @@ function asFinding({
   return { topic, severity, title, meaning, advice: advice + command };
 }
 
-function uncheckedOf(facts: Facts): Report["unchecked"] {
+function uncheckedTopics(facts: DoctorFacts): DoctorReport["unchecked"] {
   const measured = new Set(samplesOf(facts, "bazaar_connections_max").map(({ process }) => process));
-  const mute = facts.cluster.processes.find(({ role, name }) => role === "frontend" && !measured.has(name));
-  const withoutMetrics = mute && `${mute.name} has sent no metrics.`;
+  const unmeasuredFrontend = facts.cluster.processes.find(
+    ({ role, name }) => role === "frontend" && !measured.has(name),
+  );
+  const withoutMetrics = unmeasuredFrontend && `${unmeasuredFrontend.name} has sent no metrics.`;
   const { processes, disks = [], silentHosts = [] } = facts.cluster;
   const unmeasured = [...processes, ...silentHosts.map((host) => ({ host }))].find(
     ({ host }) => !disks.some((disk) => disk.host === host),
   );
-  const reports = processes.some(({ role, life, silent }) => role === "order" && life === "ready" && !silent);
+  const hasReportingReplica = processes.some(
+    ({ role, life, silent }) => role === "order" && life === "ready" && !silent,
+  );
   const reasons = [
     ["access", facts.keys],
     ["tls", withoutMetrics],
     ["disks", unmeasured && `The free space of ${hostText(unmeasured)} is unknown.`],
     ["limits", withoutMetrics],
-    ["archive", !reports && "No order replica reports on it."],
+    ["archive", !hasReportingReplica && "No order replica is reporting the archive's status."],
     ["sales", facts.cluster.leader === null && "Only a leader knows whether sales are paused."],
     ["webhooks", facts.webhooks],
   ] as const;
   return reasons.flatMap(([topic, reason]) => (typeof reason === "string" ? [{ topic, reason }] : []));
 }
 
-function applies(topic: Topic, cluster: ClusterStatus): boolean {
+function isTopicApplicable(topic: Topic, cluster: ClusterStatus): boolean {
   if (topic === "clocks") return cluster.processes.some(({ host }) => host !== undefined);
   return topic !== "engine" || !keepsLog(cluster);
 }
 
 /** Runs all checks. Identical findings from several processes are listed once. */
-export function diagnose(facts: Facts): Report {
+export function diagnose(facts: DoctorFacts): DoctorReport {
   const found = checks.flatMap((check) => check(facts));
   const distinct = new Map(found.map((one) => [`${one.title} ${one.meaning}`, one]));
   const findings = [...distinct.values()].sort(bySeverity).map(asFinding);
-  const unchecked = uncheckedOf(facts);
+  const unchecked = uncheckedTopics(facts);
   const named = new Set([...findings, ...unchecked].map(({ topic }) => topic));
   // The archive check does not pass while the archive gets no full copy, even if the cause lies elsewhere.
   if (facts.cluster.processes.some(({ archive }) => archive?.problem !== undefined)) named.add("archive");
   return {
     findings,
     unchecked,
-    passed: topics.filter((topic) => !named.has(topic) && applies(topic, facts.cluster)),
+    passed: topics.filter((topic) => !named.has(topic) && isTopicApplicable(topic, facts.cluster)),
   };
 }

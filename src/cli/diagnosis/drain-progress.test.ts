@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { clusterOf } from "../../ui/model/cluster.test-support.ts";
-import { pendingDrain } from "./drain-progress.ts";
+import { drainBlockers } from "./drain-progress.ts";
 
 const idle = { "frontend-1": { requests: 0 } };
 const alone = { drain: { forMs: 0, hasSuccessor: false } };
@@ -20,15 +20,15 @@ test("a host is drained when no request is in progress, and another host leads i
     [clusterOf({ "frontend-1": { up: false, life: "starting" } }, alone), []],
     [clusterOf({}, alone), ["frontend-1 does not drain: it runs an older version, or --log course"]],
   ] as const)
-    assert.deepEqual(pendingDrain(cluster), pending);
+    assert.deepEqual(drainBlockers(cluster), pending);
 });
 
 test("a drain waits a few seconds for other hosts to announce that they can lead", () => {
   const rows = { "order-1": { host: "b" }, "frontend-1": { requests: 0 } };
   const pendingAfter = (forMs: number) =>
-    pendingDrain(clusterOf(rows, { drain: { forMs, hasSuccessor: false } }));
+    drainBlockers(clusterOf(rows, { drain: { forMs, hasSuccessor: false } }));
   assert.deepEqual(
     [pendingAfter(4_999), pendingAfter(5_000)],
-    [["no other host has said yet that it can lead"], []],
+    [["no other host has announced yet that it can lead"], []],
   );
 });

@@ -5,9 +5,9 @@ import { count } from "../../protocol/process-events.ts";
 type Row = ClusterStatus["processes"][number];
 
 /** A host that has just started takes a few status messages to announce that it can lead. */
-const successorKnownMs = 5_000;
+const successorDiscoveryMs = 5_000;
 
-function pendingAt({ name, silent, requests }: Row): readonly string[] {
+function pendingRequestsOf({ name, silent, requests }: Row): readonly string[] {
   if (silent) return [`${name} does not respond`];
   if (requests === undefined) return [`${name} does not drain: it runs an older version, or --log course`];
   return requests === 0 ? [] : [`${name} has ${count(requests, "request")} in progress`];
@@ -16,9 +16,9 @@ function pendingAt({ name, silent, requests }: Row): readonly string[] {
 function pendingLeadership({ leader, processes, drain }: ClusterStatus): readonly string[] {
   if (drain?.hasSuccessor !== true) {
     const isEarly =
-      (drain?.forMs ?? 0) < successorKnownMs &&
+      (drain?.forMs ?? 0) < successorDiscoveryMs &&
       processes.some(({ role, host }) => role === "order" && host !== undefined);
-    return isEarly ? ["no other host has said yet that it can lead"] : [];
+    return isEarly ? ["no other host has announced yet that it can lead"] : [];
   }
   if (leader === null) return ["no other host leads yet"];
   return processes.some(({ name, host }) => name === leader && host === undefined)
@@ -30,9 +30,9 @@ function pendingLeadership({ leader, processes, drain }: ClusterStatus): readonl
  * Describes each thing that the drain still waits for. An empty list means that the host is drained. Stopped front-ends
  * are ignored.
  */
-export function pendingDrain(cluster: ClusterStatus): readonly string[] {
+export function drainBlockers(cluster: ClusterStatus): readonly string[] {
   const own = cluster.processes.filter(
     ({ role, host, up }) => role === "frontend" && host === undefined && up,
   );
-  return [...pendingLeadership(cluster), ...own.flatMap(pendingAt)];
+  return [...pendingLeadership(cluster), ...own.flatMap(pendingRequestsOf)];
 }

@@ -1,7 +1,7 @@
 /** The commands that `check` and `status` print for damage that a running market cannot repair by itself. */
 import { join, resolve } from "node:path";
 import { shellWord } from "../../lib/shell-word.ts";
-import { repairedFromReplicas, repairRefusal } from "../../processes/supervisor/requests/store-repair.ts";
+import { repairRefusal, repairReplicasMin } from "../../processes/supervisor/requests/store-repair.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { type Deployment, rebuildSteps, rescueSteps } from "../../protocol/recovery-advice.ts";
 import { compactedThrough } from "../../storage/backup/lost-database.ts";
@@ -30,37 +30,39 @@ export function lostLogAdvice(data: string, cluster: ClusterStatus): readonly st
   ];
 }
 
-/** Returns repair instructions for the replicas in `wrong`. They suggest `repair` only if another replica is intact. */
+/** Returns repair instructions for the replicas in `damaged`. They suggest `repair` only if another replica is intact. */
 export async function repairAdvice(
   directory: string,
   cluster: ClusterStatus,
-  wrong: readonly string[],
+  damaged: readonly string[],
 ): Promise<readonly string[]> {
-  if (wrong.length === 0) return [];
+  if (damaged.length === 0) return [];
   const data = resolve(directory);
   const replicas = cluster.processes.filter(({ role }) => role === "order");
-  if (replicas.length >= repairedFromReplicas && wrong.length < replicas.length) {
-    return wrong.flatMap((name, i) => [
-      `${name} differs: \`repair ${name}\` sets its database aside and rebuilds it from the log and the other replicas`,
-      ...[repairRefusal(cluster, name) ?? (i > 0 ? `Wait until ${wrong[i - 1]} has recovered.` : [])].flat(),
+  if (replicas.length >= repairReplicasMin && damaged.length < replicas.length) {
+    return damaged.flatMap((name, i) => [
+      `${name} differs: \`repair ${name}\` quarantines its database and rebuilds it from the log and the other replicas`,
+      ...[
+        repairRefusal(cluster, name) ?? (i > 0 ? `Wait until ${damaged[i - 1]} has recovered.` : []),
+      ].flat(),
       `    bazaar repair ${name} --data ${shellWord(data)}`,
     ]);
   }
   const own = replicas.filter(({ host }) => host === undefined);
   const elsewhere = replicas
-    .filter(({ name, host }) => host !== undefined && wrong.includes(name))
+    .filter(({ name, host }) => host !== undefined && damaged.includes(name))
     .map(
       ({ name, host }) =>
         `The database of ${name} is damaged. Run this check on the host ${host} to see the commands.`,
     );
-  const here = own.map(({ name }) => name).filter((name) => wrong.includes(name));
+  const here = own.map(({ name }) => name).filter((name) => damaged.includes(name));
   const [first] = here;
   if (first === undefined) return elsewhere;
   const bases = await Promise.all(here.map((name) => compactedThrough(join(data, name))));
   const steps = rebuildSteps({
     ...deploymentOf(data, cluster),
-    wholeLog: keepsLog(cluster) && Math.max(...bases) === 0 ? join(data, first, "log") : undefined,
-    readable: own.find(({ name }) => !wrong.includes(name))?.name,
+    uncompactedLog: keepsLog(cluster) && Math.max(...bases) === 0 ? join(data, first, "log") : undefined,
+    readableReplica: own.find(({ name }) => !damaged.includes(name))?.name,
   });
   return [...here.map((name) => `The database of ${name} is damaged.`), ...steps, ...elsewhere];
 }

@@ -1,18 +1,18 @@
 /** Inspects the files of a stopped market to report on its databases and its last start. */
 import { resolve } from "node:path";
 import { allReplicaFiles } from "../../processes/inspection/replica-files.ts";
-import { holdsCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { containsCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { upCommand } from "../../protocol/recovery-advice.ts";
 import { readStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import { notesIn } from "../../storage/archive/shipping/local-notes.ts";
 import { damageFoundEarlier } from "../../storage/sqlite/file/damage.ts";
 import { lostDatabaseAdvice } from "../startup/database-guard.ts";
-import { wasStandalone } from "../startup/standalone-mark.ts";
+import { wasStandalone } from "../startup/standalone-marker.ts";
 
 /** Describes any known damage, and how to start the market again; `undefined` if the directory has no market. */
-export async function adviceForStopped(directory: string): Promise<string | undefined> {
+export async function stoppedMarketAdvice(directory: string): Promise<string | undefined> {
   const data = resolve(directory);
-  if (!holdsCluster(data)) return undefined;
+  if (!containsCluster(data)) return undefined;
   const lastStart = await readStartNote(notesIn(data)).catch(() => undefined);
   const market = { data, archive: lastStart?.location, isStandalone: wasStandalone(data) };
   const lost = await lostDatabaseAdvice(market);

@@ -7,7 +7,7 @@ import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import { marketDefinition } from "../../market/definition/definition-codec.ts";
 import { isDefinitionOf, parseDefinition } from "../../market/definition/definition-file.ts";
 import { requireNoShop, unusedSettingsWarning, writeShop } from "./shop-files.ts";
-import { chooseShop } from "./shop-questions.ts";
+import { collectShopChoices } from "./shop-questions.ts";
 
 const noFlags = { name: undefined, currency: undefined, shipping: undefined };
 const label = { name: 'The "B" Side', currency: "JPY", ships: true };
@@ -20,7 +20,7 @@ function directoryFor(t: TestContext): string {
 
 test("init asks again after an invalid answer, and takes the default for an empty one", async () => {
   const [answers, prompts] = [["", "euro", " eur ", "maybe", "N"], [] as string[]];
-  const choices = await chooseShop(
+  const choices = await collectShopChoices(
     noFlags,
     "tickets",
     async (prompt) => answers[prompts.push(prompt) - 1] ?? assert.fail(prompt),
@@ -30,9 +30,9 @@ test("init asks again after an invalid answer, and takes the default for an empt
 });
 
 test("without a terminal, init guesses no currency, and refuses invalid flags", async () => {
-  await assert.rejects(chooseShop(noFlags, "shop"), /needs --currency/);
-  await assert.rejects(chooseShop({ ...noFlags, currency: "€" }, "shop"), /--currency "€" is not/);
-  await assert.rejects(chooseShop({ ...noFlags, name: " " }, "shop"), /--name " " is empty/);
+  await assert.rejects(collectShopChoices(noFlags, "shop"), /needs --currency/);
+  await assert.rejects(collectShopChoices({ ...noFlags, currency: "€" }, "shop"), /--currency "€" is not/);
+  await assert.rejects(collectShopChoices({ ...noFlags, name: " " }, "shop"), /--name " " is empty/);
 });
 
 test("items that are added to the market file get its defaults, unless they opt out", (t) => {
@@ -64,9 +64,9 @@ test("items that are added to the market file get its defaults, unless they opt 
 test("init overwrites no file, and leaves no partial shop after a failure", (t) => {
   const directory = directoryFor(t);
   mkdirSync(join(directory, "data"));
-  assert.throws(() => requireNoShop(directory), /data exists already/);
+  assert.throws(() => requireNoShop(directory), /data already exists/);
   writeFileSync(join(directory, "bazaar.json"), "mine");
-  assert.throws(() => requireNoShop(directory), /bazaar.json exists already/);
+  assert.throws(() => requireNoShop(directory), /bazaar.json already exists/);
   assert.throws(() => writeShop(directory, label), /cannot be written/);
   assert.deepEqual(readdirSync(directory).sort(), ["bazaar.json", "data"]);
   assert.equal(readFileSync(join(directory, "bazaar.json"), "utf8"), "mine");

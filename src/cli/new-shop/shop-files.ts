@@ -21,7 +21,7 @@ const settings = `{
   "data": "${shopPaths.data}",
   // The first start creates the market from this file. Do not edit it afterwards.
   "market": "${shopPaths.market}",
-  // Orders need a key. Every start closes an open market again, and leaves a private one private.
+  // Orders need a key. If access was set to open, each start sets it back to shop. Private access is kept.
   "min-access": "shop",
   // An import asks before it adds a row that looks like an item with a corrected title.
   "import-similar": "ask",
@@ -44,7 +44,7 @@ export function requireNoShop(directory: string): void {
   if (taken === undefined) return;
   const path = join(directory, taken);
   throw usageFailure(
-    `${path} exists already, and init overwrites nothing.`,
+    `${path} already exists, and init does not overwrite files.`,
     taken === shopPaths.settings
       ? `Start that shop with \`bazaar up --config ${shellWord(path)} --office\`, or name another directory.`
       : "Name another directory.",
@@ -59,17 +59,17 @@ export function writeShop(directory: string, choices: ShopChoices): { readonly k
     [shopPaths.settings]: settings,
     ...(!keptGitignore && { ".gitignore": gitignore }),
   };
-  const begun: string[] = [];
+  const createdFiles: string[] = [];
   try {
     mkdirSync(directory, { recursive: true });
     for (const [name, text] of Object.entries(files)) {
-      begun.push(name);
+      createdFiles.push(name);
       writeFileSync(join(directory, name), text, { flag: "wx", flush: true });
     }
   } catch (error) {
     // If the last file already existed, this command did not create it and must not delete it.
-    if (systemCode(error) === "EEXIST") begun.pop();
-    for (const path of begun.map((name) => join(directory, name)).filter(existsSync)) rmSync(path);
+    if (systemCode(error) === "EEXIST") createdFiles.pop();
+    for (const path of createdFiles.map((name) => join(directory, name)).filter(existsSync)) rmSync(path);
     throw usageFailure(
       `The shop's files cannot be written: ${error instanceof Error ? error.message : error}.`,
       "Name a directory in which you can create files.",

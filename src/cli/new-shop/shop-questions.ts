@@ -16,44 +16,50 @@ export interface ShopChoices {
 interface Question {
   readonly flag: keyof FlagsOf<"init">;
   readonly prompt: string;
-  readonly byDefault?: string;
+  readonly defaultAnswer?: string;
   problem(answer: string): string | undefined;
 }
 
 /** Shows the prompt, and resolves to the line that the user has typed. */
 export type Ask = (prompt: string) => Promise<string>;
 
-async function answerTo(question: Question, flags: FlagsOf<"init">, ask: Ask | undefined): Promise<string> {
-  const { flag, prompt, byDefault = "" } = question;
+async function resolveAnswer(
+  question: Question,
+  flags: FlagsOf<"init">,
+  ask: Ask | undefined,
+): Promise<string> {
+  const { flag, prompt, defaultAnswer = "" } = question;
   const given = flags[flag];
   if (given !== undefined || ask === undefined) {
-    const answer = cleanText(given ?? byDefault);
+    const answer = cleanText(given ?? defaultAnswer);
     const problem = question.problem(answer);
     if (problem === undefined) return answer;
     throw given === undefined
-      ? usageFailure(`init needs --${flag}, because it has no terminal in which to ask: ${prompt}`)
+      ? usageFailure(
+          `init needs --${flag}, because it is not running in a terminal and cannot ask: ${prompt}`,
+        )
       : usageFailure(`--${flag} ${quoteForMessage(given)} ${problem}.`);
   }
-  for (let complaint = ""; ; ) {
-    const typed = await ask(`${complaint}${prompt} ${byDefault && `[${byDefault}] `}`);
-    const answer = cleanText(typed.trim() || byDefault);
+  for (let errorLine = ""; ; ) {
+    const typed = await ask(`${errorLine}${prompt} ${defaultAnswer && `[${defaultAnswer}] `}`);
+    const answer = cleanText(typed.trim() || defaultAnswer);
     const problem = question.problem(answer);
     if (problem === undefined) return answer;
-    complaint = `${quoteForMessage(answer)} ${problem}.\n`;
+    errorLine = `${quoteForMessage(answer)} ${problem}.\n`;
   }
 }
 
 /** Repeats a question until its answer is valid. Throws `CommandFailure` for an invalid flag. */
-export async function chooseShop(
+export async function collectShopChoices(
   flags: FlagsOf<"init">,
   defaultName: string,
   ask?: Ask,
 ): Promise<ShopChoices> {
-  const answer = (question: Question): Promise<string> => answerTo(question, flags, ask);
+  const answer = (question: Question): Promise<string> => resolveAnswer(question, flags, ask);
   const name = await answer({
     flag: "name",
     prompt: "What is the shop's name?",
-    byDefault: defaultName,
+    defaultAnswer: defaultName,
     problem: (text) => textProblem(text) ?? newTextProblem(text),
   });
   // The currency has no default, because it cannot be changed later.
@@ -66,7 +72,7 @@ export async function chooseShop(
   const shipping = await answer({
     flag: "shipping",
     prompt: "Are its goods shipped or picked up, unlike tickets and downloads?",
-    byDefault: "yes",
+    defaultAnswer: "yes",
     problem: (text) => (/^(y|yes|n|no)$/i.test(text) ? undefined : "is neither yes nor no"),
   });
   return { name, currency: currency.toUpperCase(), ships: /^y/i.test(shipping) };

@@ -1,13 +1,13 @@
-/** Prepares the events of several processes for a reader: sorts and combines them. Pure: the clock is an argument. */
+/** Sorts and combines the events of several processes for display. Pure: the clock is an argument. */
 
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
-import { SharedWarnings } from "./shared-warnings.ts";
+import { WarningDeduplicator } from "./warning-deduplicator.ts";
 
 /** Events take one or two milliseconds to arrive on an idle machine, and some tens on a busy one. */
 const sortDelayMs = 100;
 
-interface Held {
+interface BufferedEvent {
   readonly event: TimelineEvent;
   readonly arrivedMs: number;
 }
@@ -17,21 +17,21 @@ interface Held {
  * in case an earlier one is still on its way. A watcher then sees a vote before the leadership that it decided.
  */
 export class EventSorter {
-  #held: Held[] = [];
+  #buffered: BufferedEvent[] = [];
 
   add(event: TimelineEvent, nowMs: number): void {
-    this.#held.push({ event, arrivedMs: nowMs });
+    this.#buffered.push({ event, arrivedMs: nowMs });
   }
 
   /** Removes and returns the events whose delay has passed, together with all earlier events, sorted by time. */
   take(nowMs: number): readonly TimelineEvent[] {
     let newest = Number.NEGATIVE_INFINITY;
-    for (const { event, arrivedMs } of this.#held) {
+    for (const { event, arrivedMs } of this.#buffered) {
       if (nowMs - arrivedMs >= sortDelayMs) newest = Math.max(newest, event.at);
     }
-    const taken = this.#held.filter(({ event }) => event.at <= newest);
+    const taken = this.#buffered.filter(({ event }) => event.at <= newest);
     if (taken.length === 0) return [];
-    this.#held = this.#held.filter(({ event }) => event.at > newest);
+    this.#buffered = this.#buffered.filter(({ event }) => event.at > newest);
     return taken.map(({ event }) => event).sort((a, b) => a.at - b.at);
   }
 
@@ -42,7 +42,7 @@ export class EventSorter {
 }
 
 /** Frequent events are combined into one line per interval of this length. */
-const everyMs = 1_000;
+const summaryIntervalMs = 1_000;
 
 type Event = TimelineEvent["event"];
 type EventOf<Kind extends Event["kind"]> = TimelineEvent & {
@@ -50,13 +50,13 @@ type EventOf<Kind extends Event["kind"]> = TimelineEvent & {
 };
 
 /** The last committed entry, and the number of orders up to it. */
-export interface Progress {
+export interface CommitProgress {
   readonly entry: number;
   readonly orders: number;
 }
 
 /** Reads the commit progress from a cluster status. Without a status, the progress is zero. */
-export function progressOf({ processes = [] }: Partial<ClusterStatus> = {}): Progress {
+export function progressOf({ processes = [] }: Partial<ClusterStatus> = {}): CommitProgress {
   return {
     entry: Math.max(0, ...processes.map(({ commitIndex = 0 }) => commitIndex)),
     orders: Math.max(0, ...processes.map(({ orders = 0 }) => orders)),
@@ -72,11 +72,11 @@ export interface Summary extends TimelineEvent {
 }
 
 /**
- * Reduces the events to what a person can read: rare events are shown one by one, frequent ones as one line a second.
+ * Limits the rate of output: rare events are shown one by one, frequent ones as one line a second.
  * So an election is not lost among thousands of commits, and an idle system is silent.
  */
 export class EventSummary {
-  #committed: Progress;
+  #committed: CommitProgress;
   /** The newest commit that was not shown yet. */
   #commit: EventOf<"entries-committed"> | undefined;
   #commitsShownMs = Number.NEGATIVE_INFINITY;
@@ -85,11 +85,11 @@ export class EventSummary {
   #invalidationsShownMs = Number.NEGATIVE_INFINITY;
   /** Replicas that were last shown without a leader. */
   readonly #leaderless = new Set<string>();
-  readonly #warnings = new SharedWarnings();
+  readonly #warnings = new WarningDeduplicator();
   #shownAt = 0;
 
   /** `committed` is the progress before the first event. */
-  constructor(committed: Progress) {
+  constructor(committed: CommitProgress) {
     this.#committed = committed;
   }
 
@@ -112,27 +112,28 @@ export class EventSummary {
         }
         case "peer-lost":
         case "peer-connected":
-          joinLink(shown, given, event);
+          mergePeerEvent(shown, given, event);
           break;
         case "process-killed":
           // The postponed summaries of the process are shown before the kill, not after it.
-          if (this.#invalidations?.process === process) shown.push(...this.#sumInvalidations(nowMs, at));
-          if (this.#commit?.process === process) shown.push(...this.#sumCommits(nowMs, at));
+          if (this.#invalidations?.process === process) shown.push(...this.#flushInvalidations(nowMs, at));
+          if (this.#commit?.process === process) shown.push(...this.#flushCommits(nowMs, at));
           shown.push(given);
           break;
         default:
-          if (this.#isNews(given) && !this.#warnings.isRepeated(given)) shown.push(given);
+          if (this.#shouldShow(given) && !this.#warnings.isRepeated(given)) shown.push(given);
       }
     }
     // A summary has the time of the newest event, so that the times of the lines never decrease.
-    if (nowMs - this.#invalidationsShownMs >= everyMs)
-      shown.push(...this.#sumInvalidations(nowMs, this.#shownAt));
-    if (nowMs - this.#commitsShownMs >= everyMs) shown.push(...this.#sumCommits(nowMs, this.#shownAt));
+    if (nowMs - this.#invalidationsShownMs >= summaryIntervalMs)
+      shown.push(...this.#flushInvalidations(nowMs, this.#shownAt));
+    if (nowMs - this.#commitsShownMs >= summaryIntervalMs)
+      shown.push(...this.#flushCommits(nowMs, this.#shownAt));
     return shown;
   }
 
   /** Without a leader, a follower enters one new term after the other: only the first of these events is shown. */
-  #isNews({ process, event }: TimelineEvent): boolean {
+  #shouldShow({ process, event }: TimelineEvent): boolean {
     if (event.kind !== "state-changed") return true;
     if (event.leader !== null) this.#leaderless.delete(process);
     else if (event.state === "follower") {
@@ -142,7 +143,7 @@ export class EventSummary {
     return true;
   }
 
-  #sumCommits(nowMs: number, at: number): readonly Summary[] {
+  #flushCommits(nowMs: number, at: number): readonly Summary[] {
     const newest = this.#commit;
     if (newest === undefined) return [];
     this.#commit = undefined;
@@ -156,7 +157,7 @@ export class EventSummary {
     return [{ at, process: newest.process, event, orders: orders - before.orders }];
   }
 
-  #sumInvalidations(nowMs: number, at: number): readonly Summary[] {
+  #flushInvalidations(nowMs: number, at: number): readonly Summary[] {
     const due = this.#invalidations;
     if (due === undefined) return [];
     this.#invalidations = undefined;
@@ -166,7 +167,7 @@ export class EventSummary {
 }
 
 /** Combine the reports of all processes that gained or lost a connection to the same peer. */
-function joinLink(
+function mergePeerEvent(
   shown: Summary[],
   given: TimelineEvent,
   { kind, peer }: Extract<Event, { readonly kind: "peer-lost" | "peer-connected" }>,

@@ -47,7 +47,7 @@ const toneColours = {
   quiet: "\u001b[2m",
 };
 const nameColours = ["\u001b[36m", "\u001b[35m", "\u001b[34m", "\u001b[96m", "\u001b[95m"];
-const plain = "\u001b[0m";
+const resetColour = "\u001b[0m";
 
 function nameColour(name: string): string {
   if (!name.startsWith("order-")) return name.startsWith("catalog-") ? "\u001b[92m" : "\u001b[94m";
@@ -61,7 +61,7 @@ export function eventLine(summary: Summary, coloured: boolean, time = timeOfDay(
   const { process: name, text, tone } = eventParts(summary);
   const padded = name.padEnd(nameWidth);
   if (!coloured) return `${time}  ${padded}  ${text}`;
-  return `${time}  ${nameColour(name)}${padded}${plain}  ${toneColours[tone]}${text}${plain}`;
+  return `${time}  ${nameColour(name)}${padded}${resetColour}  ${toneColours[tone]}${text}${resetColour}`;
 }
 
 /** `NO_COLOR` with any value but an empty one turns colours off (https://no-color.org). */

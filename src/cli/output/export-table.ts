@@ -7,36 +7,41 @@ import {
   exitCodes,
   usageFailure,
 } from "../../lib/command-line/command-failure.ts";
-import { messageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { timeOf } from "../arguments/time-flag.ts";
+import { parseTimeFlag } from "../arguments/time-flag.ts";
 
-const paths: ReadonlyMap<string, string> = new Map([
+const apiPathByTable: ReadonlyMap<string, string> = new Map([
   ["items", "RESOURCE"],
   ["orders", "orders"],
   ["movements", "changes"],
 ]);
 
 export function isTable(name: string): boolean {
-  return paths.has(name);
+  return apiPathByTable.has(name);
 }
 
 export async function exportTable(flags: FlagsOf<"export">, name: string): Promise<ExitCode> {
   const { from, to, format = "csv", decimal, bom, raw, through, data } = flags;
   if (raw || through !== undefined)
-    throw usageFailure(`--raw and --through are for the orders of one replica, such as \`export leader\`.`);
+    throw usageFailure(
+      `--raw and --through apply only to the orders of one replica, such as \`export leader\`.`,
+    );
   if (name === "items" && (from !== undefined || to !== undefined))
-    throw usageFailure("--from and --to are for orders and movements. Items are exported as they are now.");
-  if (name !== "items" && decimal !== undefined) throw usageFailure("--decimal is for items.");
+    throw usageFailure(
+      "--from and --to apply only to orders and movements. Items are exported as they are now.",
+    );
+  if (name !== "items" && decimal !== undefined)
+    throw usageFailure("--decimal applies only to `export items`.");
   const query = new URLSearchParams({
     format,
     ...(decimal !== undefined && { decimal }),
-    ...(from !== undefined && { since: timeOf("from", from) }),
-    ...(to !== undefined && { until: timeOf("to", to) }),
+    ...(from !== undefined && { since: parseTimeFlag("from", from) }),
+    ...(to !== undefined && { until: parseTimeFlag("to", to) }),
   });
-  const response = await requestAsOperator(data, `${paths.get(name)}?${query}`);
+  const response = await requestAsOperator(data, `${apiPathByTable.get(name)}?${query}`);
   if (!response.ok || response.body === null)
-    throw new CommandFailure(exitCodes.failure, await messageOf(response));
+    throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
   const { stdout } = process;
   // Item exports already begin with a byte order mark.
   if (bom && name !== "items") stdout.write("\ufeff");

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { systemCode } from "../../lib/failure.ts";
 
 /** The maximum number of queued bytes. Request lines have a lower limit, which leaves room for the rarer events. */
-const waitingBytesMax = { request: 4 * 1024 * 1024, event: 5 * 1024 * 1024 } as const;
+const queuedBytesMax = { request: 4 * 1024 * 1024, event: 5 * 1024 * 1024 } as const;
 /** A full pipe gives no signal when it has room again, so writes are retried with exponential backoff. */
 const retryMs = { first: 1, max: 64 } as const;
 const newline = 0x0a;
@@ -19,7 +19,7 @@ export interface OutputTarget {
   /** Called when a write fails. The lines of that write are dropped. */
   failed(error: unknown): void;
   /** Formats the line that reports how many lines were dropped. It is written once the reader has caught up. */
-  gapLine(dropped: number): string;
+  formatDroppedNotice(dropped: number): string;
 }
 
 export async function writeStandardOutput(bytes: Buffer): Promise<number> {
@@ -34,14 +34,14 @@ function lineCount(bytes: Buffer): number {
 
 export class OutputQueue {
   readonly #target: OutputTarget;
-  #waiting: Buffer[] = [];
+  #queued: Buffer[] = [];
   /** The bytes in the queue, including those that are being written. */
-  #waitingBytes = 0;
+  #queuedBytes = 0;
   #writing: Promise<void> | undefined;
   #dropped = 0;
   #reported = 0;
   /** A write has failed in the middle of a line. */
-  #isLineOpen = false;
+  #hasPartialLine = false;
 
   constructor(target: OutputTarget) {
     this.#target = target;
@@ -53,13 +53,13 @@ export class OutputQueue {
   }
 
   /** Queues `lines`, which must end with a newline. `droppedBefore` counts the lines that their sender had to drop. */
-  add(kind: keyof typeof waitingBytesMax, lines: string, droppedBefore = 0): void {
+  add(kind: keyof typeof queuedBytesMax, lines: string, droppedBefore = 0): void {
     const bytes = Buffer.from(lines);
     this.#dropped += droppedBefore;
-    if (this.#waitingBytes + bytes.length > waitingBytesMax[kind]) this.#dropped += lineCount(bytes);
+    if (this.#queuedBytes + bytes.length > queuedBytesMax[kind]) this.#dropped += lineCount(bytes);
     else {
-      this.#waiting.push(bytes);
-      this.#waitingBytes += bytes.length;
+      this.#queued.push(bytes);
+      this.#queuedBytes += bytes.length;
       this.#writing ??= this.#writeAll();
     }
   }
@@ -70,15 +70,15 @@ export class OutputQueue {
   }
 
   async #writeAll(): Promise<void> {
-    while (this.#waiting.length > 0) {
-      const bytes = Buffer.concat(this.#waiting);
-      this.#waiting = [];
+    while (this.#queued.length > 0) {
+      const bytes = Buffer.concat(this.#queued);
+      this.#queued = [];
       const lost = await this.#write(bytes);
-      this.#waitingBytes -= bytes.length;
+      this.#queuedBytes -= bytes.length;
       this.#dropped += lost;
       const dropped = this.#dropped;
       if (lost > 0 || dropped === this.#reported) continue;
-      const gap = Buffer.from(this.#target.gapLine(dropped - this.#reported));
+      const gap = Buffer.from(this.#target.formatDroppedNotice(dropped - this.#reported));
       if ((await this.#write(gap)) === 0) this.#reported = dropped;
     }
     this.#writing = undefined;
@@ -89,13 +89,13 @@ export class OutputQueue {
     let rest = lines;
     for (let pauseMs: number = retryMs.first; rest.length > 0; ) {
       try {
-        if (this.#isLineOpen) await this.#target.write(Buffer.of(newline));
-        this.#isLineOpen = false;
+        if (this.#hasPartialLine) await this.#target.write(Buffer.of(newline));
+        this.#hasPartialLine = false;
         rest = rest.subarray(await this.#target.write(rest));
         pauseMs = retryMs.first;
       } catch (error) {
         if (systemCode(error) !== "EAGAIN") {
-          this.#isLineOpen ||= rest.length < lines.length && lines.at(-rest.length - 1) !== newline;
+          this.#hasPartialLine ||= rest.length < lines.length && lines.at(-rest.length - 1) !== newline;
           this.#target.failed(error);
           return lineCount(rest);
         }

@@ -3,12 +3,12 @@ import { isRequestEvent } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 
 /** After a write is answered, its trace waits this long for steps from replicas that were not part of the majority. */
-const lateStepsMs = 100;
+const lateStepsWaitMs = 100;
 /**
  * A request that is still unanswered after this time is shown without its answer. A long poll of the change feed may
  * take a minute.
  */
-const unansweredMs = 90_000;
+const unansweredTimeoutMs = 90_000;
 const recentEventsMax = 1_000;
 
 export interface RequestTrace {
@@ -30,7 +30,7 @@ export function ofKind<Kind extends Event["kind"]>(
 }
 
 /** Whether the event is shown only as a step of a trace. */
-export const isStep = ({ event }: TimelineEvent): boolean =>
+export const isTraceStep = ({ event }: TimelineEvent): boolean =>
   isRequestEvent(event) && ("request" in event || "position" in event);
 
 export class RequestTraces {
@@ -42,11 +42,11 @@ export class RequestTraces {
   add(given: TimelineEvent, nowMs: number): void {
     const { process, event } = given;
     if (isRequestEvent(event) && "request" in event) {
-      const open = this.#open.get(event.request) ?? { steps: [], dueMs: nowMs + unansweredMs };
+      const open = this.#open.get(event.request) ?? { steps: [], dueMs: nowMs + unansweredTimeoutMs };
       this.#open.set(event.request, open);
       open.steps.push(given);
       if (event.kind === "request-answered")
-        open.dueMs = nowMs + (ofKind(open.steps, "command-sent").length > 0 ? lateStepsMs : 0);
+        open.dueMs = nowMs + (ofKind(open.steps, "command-sent").length > 0 ? lateStepsWaitMs : 0);
       return;
     }
     if (this.#recent.push(given) > 2 * recentEventsMax) this.#recent = this.#recent.slice(-recentEventsMax);
@@ -58,7 +58,7 @@ export class RequestTraces {
   take(nowMs: number): readonly RequestTrace[] {
     const answeredAt = (steps: readonly TimelineEvent[]): number =>
       ofKind(steps, "request-answered")[0]?.at ?? 0;
-    const ended = [...this.#open].filter(([, { dueMs }]) => dueMs <= nowMs + lateStepsMs);
+    const ended = [...this.#open].filter(([, { dueMs }]) => dueMs <= nowMs + lateStepsWaitMs);
     const traces: RequestTrace[] = [];
     for (const [request, { steps, dueMs }] of ended.sort(
       ([, a], [, b]) => answeredAt(a.steps) - answeredAt(b.steps),
@@ -75,10 +75,10 @@ export class RequestTraces {
   #assemble(received: TimelineEvent, steps: readonly TimelineEvent[]): Omit<RequestTrace, "request"> {
     const positions = ofKind(steps, "entry-appended").map(({ event }) => event.position);
     const since = this.#recent.filter(({ at }) => at >= received.at);
-    const ofCaches = ofKind(since, "cache-invalidated", "cache-refilled").filter(({ event }) =>
+    const cacheEvents = ofKind(since, "cache-invalidated", "cache-refilled").filter(({ event }) =>
       positions.includes(event.position),
     );
-    const later = [...steps.filter((step) => step !== received), ...ofCaches].sort((a, b) => a.at - b.at);
+    const later = [...steps.filter((step) => step !== received), ...cacheEvents].sort((a, b) => a.at - b.at);
     const until = ofKind(steps, "request-answered")[0]?.at ?? Number.POSITIVE_INFINITY;
     return {
       steps: [received, ...later],

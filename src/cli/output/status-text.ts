@@ -2,7 +2,7 @@
 
 import { latestRules } from "../../app/schema.ts";
 import { type LinkRules, noLinkRules } from "../../lib/net/link-faults.ts";
-import { isDiskShort } from "../../processes/supervisor/data-directory/disk-usage.ts";
+import { isDiskSpaceLow } from "../../processes/supervisor/data-directory/disk-usage.ts";
 import type { ClusterStatus, DiskUsage } from "../../protocol/process.ts";
 import { count } from "../../protocol/process-events.ts";
 import { accessStatus } from "../../ui/model/access-status.ts";
@@ -33,9 +33,9 @@ function stateOf(row: ProcessRow, leader: string | null): string {
 
 /** The share of cacheable reads that the cache answered. */
 function hitRate({ cache }: ProcessRow): string | undefined {
-  const asked = (cache?.hits ?? 0) + (cache?.misses ?? 0);
-  if (cache === undefined || asked === 0) return undefined;
-  return `${Math.floor((cache.hits * 100) / asked)}% hits`;
+  const lookups = (cache?.hits ?? 0) + (cache?.misses ?? 0);
+  if (cache === undefined || lookups === 0) return undefined;
+  return `${Math.floor((cache.hits * 100) / lookups)}% hits`;
 }
 
 type Cell = string | number | undefined;
@@ -60,7 +60,7 @@ const columns: readonly Column[] = [
   ["RESTARTS", "padStart", ({ restarts }) => restarts],
 ];
 
-function table({ processes, leader }: ClusterStatus): string {
+function processTable({ processes, leader }: ClusterStatus): string {
   const isOnSeveralHosts = processes.some(({ host }) => host !== undefined);
   const shown = [nameColumn, ...(isOnSeveralHosts ? [hostColumn] : []), ...columns];
   const cells = shown.map(([title, align, cellOf]) => {
@@ -78,7 +78,7 @@ function table({ processes, leader }: ClusterStatus): string {
 }
 
 /** Problems of a process, as lines below the table. */
-function notes(row: ProcessRow, cluster: ClusterStatus): readonly string[] {
+function processNotes(row: ProcessRow, cluster: ClusterStatus): readonly string[] {
   const { name, host, failure, state, recovering, inDoubt, diskFull, diskHangsMs } = row;
   const lines: string[] = [];
   if (failure !== undefined)
@@ -105,13 +105,13 @@ function notes(row: ProcessRow, cluster: ClusterStatus): readonly string[] {
 }
 
 /** Which processes must be upgraded before the market adopts the newest rules; empty if it has adopted them. */
-export function rulesNote({ processes, leader }: ClusterStatus): string {
+export function pendingUpgradeNote({ processes, leader }: ClusterStatus): string {
   const rules = processes.find(({ name }) => name === leader)?.rules;
   if (rules === undefined || rules >= latestRules) return "";
-  const earlier = processes.filter(({ role, life, knownRules = 1 }) => {
+  const outdated = processes.filter(({ role, life, knownRules = 1 }) => {
     return knownRules < latestRules && (role === "order" || life === "ready" || life === "paused");
   });
-  const names = earlier.map(({ name }) => name).join(", ");
+  const names = outdated.map(({ name }) => name).join(", ");
   const when = names === "" ? "in a moment" : `when these processes run this version too: ${names}`;
   return `the market still uses rules ${rules}; it adopts rules ${latestRules} ${when}\n`;
 }
@@ -134,13 +134,16 @@ function linkNotes({ cuts, slows }: LinkRules): readonly string[] {
 function hostNotes({ silentHosts = [], clockOffsets = [], ...cluster }: ClusterStatus): readonly string[] {
   return [
     ...engineProblems(cluster).map((words) => `requests to the engine that keeps the log fail: ${words}\n`),
-    ...drainingHosts(cluster).map((host) => `${host} is draining; to end that, run there: drain --undo\n`),
+    ...drainingHosts(cluster).map(
+      (host) => `${host} is draining; to stop draining, run on that host: drain --undo\n`,
+    ),
     ...failedRenewals(cluster).map(([host, why]) => `the certificate of ${host} was not renewed: ${why}\n`),
     ...silentHosts.map(
       (host) => `the host ${host} does not answer; if it is gone for good: member remove ${host}\n`,
     ),
     ...clockOffsets.map(
-      (offset) => `${clockText(offset)}; set the wrong one, because the leader's clock decides sale dates\n`,
+      (offset) =>
+        `${clockText(offset)}; correct the wrong clock, because the leader's clock decides sale dates\n`,
     ),
   ];
 }
@@ -170,7 +173,7 @@ export function diskText({ dataBytes, freeBytes, totalBytes, fullInSeconds }: Di
 }
 
 function diskNote(disk: DiskUsage): string {
-  const advice = isDiskShort(disk)
+  const advice = isDiskSpaceLow(disk)
     ? "; free some space or enlarge the disk, because a full one stops orders"
     : "";
   return `disk${disk.host === undefined ? "" : ` of ${disk.host}`}: ${diskText(disk)}${advice}\n`;
@@ -197,10 +200,10 @@ export function statusText(cluster: ClusterStatus): string {
     ...(cluster.disks ?? []).map(diskNote),
     ...archiveNotes(cluster),
     ...hostNotes(cluster),
-    ...cluster.processes.flatMap((row) => notes(row, cluster)),
+    ...cluster.processes.flatMap((row) => processNotes(row, cluster)),
     stalled === undefined ? "" : `${stalled}\n`,
     ...links,
-    rulesNote(cluster),
+    pendingUpgradeNote(cluster),
   ].join("");
-  return `${headline}\n\n${table(cluster)}${below === "" ? "" : `\n${below}`}`;
+  return `${headline}\n\n${processTable(cluster)}${below === "" ? "" : `\n${below}`}`;
 }

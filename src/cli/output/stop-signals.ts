@@ -7,17 +7,17 @@ import { statSync } from "node:fs";
 import { systemCode } from "../../lib/failure.ts";
 
 /** Signals within this time after the first one belong to the same request. */
-const sameRequestMs = 1_000;
+const duplicateSignalWindowMs = 1_000;
 const shellPollMs = 250;
 const directoryPollMs = 1_000;
 
 /** The exit code after a second request to stop: the one that shells use for SIGINT. */
-export const killedCode = 130;
+export const forcedStopExitCode = 130;
 
 export interface StopHandlers {
   /** Called on the first request to stop. It should shut down cleanly. */
   stop(): void;
-  /** Called if the process is still stopping after `sameRequestMs`, when another signal would kill it. */
+  /** Called if the process is still stopping after `duplicateSignalWindowMs`, when another signal would kill it. */
   onStillStopping?(): void;
   /** Called on the second request to stop. It should exit at once. */
   kill(): void;
@@ -31,9 +31,9 @@ export function onStopSignals(
   const signalled = (): void => {
     if (firstAt === undefined) {
       firstAt = performance.now();
-      setTimeout(() => handlers.onStillStopping?.(), sameRequestMs).unref();
+      setTimeout(() => handlers.onStillStopping?.(), duplicateSignalWindowMs).unref();
       handlers.stop();
-    } else if (performance.now() - firstAt >= sameRequestMs) handlers.kill();
+    } else if (performance.now() - firstAt >= duplicateSignalWindowMs) handlers.kill();
   };
   for (const signal of signals) process.on(signal, signalled);
 }

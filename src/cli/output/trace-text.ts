@@ -5,7 +5,7 @@ import { ofKind, type RequestTrace } from "./request-traces.ts";
 
 const timeWidth = 12;
 
-function answerOf({ steps }: RequestTrace) {
+function responseOf({ steps }: RequestTrace) {
   const [answer] = ofKind(steps, "request-answered");
   return answer && { ...answer.event, tookMs: answer.at - (steps[0]?.at ?? 0) };
 }
@@ -18,14 +18,14 @@ export function stepLines(trace: RequestTrace, coloured: boolean): readonly stri
     return eventLine(step, coloured, `${sinceMs.toFixed(1)} ms`.padStart(timeWidth));
   });
   // A request without intermediate steps may have waited on purpose, as a long poll of the change feed does.
-  const isDelayed = steps.length > 1 && (answerOf(trace)?.tookMs ?? 0) >= slowMs;
+  const isDelayed = steps.length > 1 && (responseOf(trace)?.tookMs ?? 0) >= slowMs;
   const reason = isDelayed ? describeDelayCause(trace.events.map(eventParts)) : undefined;
   return reason === undefined ? lines : [...lines, `${" ".repeat(timeWidth)}  ${reason}`];
 }
 
 /** Formats a trace as a heading, one line per step, and an empty line. */
 export function traceLines(trace: RequestTrace, coloured: boolean): readonly string[] {
-  const route = answerOf(trace)?.route ?? "a request whose answer was not seen";
+  const route = responseOf(trace)?.route ?? "a request whose answer was not seen";
   return [
     `${timeOfDay(trace.steps[0]?.at ?? 0)}  ${route}  (${trace.request})`,
     ...stepLines(trace, coloured),

@@ -3,11 +3,13 @@
  * supervisor loads in full.
  */
 import { programFolder } from "../../lib/module-url.ts";
-import { runsInstalled } from "../arguments/invocation.ts";
+import { isInstalledPackage } from "../arguments/invocation.ts";
 import type * as standalone from "./standalone.ts";
 import { unbundledUrl } from "./unbundled-url.ts";
 
 export async function loadStandalone(): Promise<typeof standalone> {
   const { bundleOf } = await import(new URL("bin/bundles.mjs", programFolder).href);
-  return await import(bundleOf("standalone", !runsInstalled) ?? unbundledUrl("src/cli/programs/standalone"));
+  return await import(
+    bundleOf("standalone", !isInstalledPackage) ?? unbundledUrl("src/cli/programs/standalone")
+  );
 }

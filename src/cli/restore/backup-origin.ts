@@ -1,7 +1,7 @@
 /** Reads a market's identity, which is written at the start of every backup. */
 
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
-import { rememberedToken } from "../../processes/supervisor/data-directory/access-token.ts";
+import { storedTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
 import { readClusterFile, readSecret } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { Origin } from "../../storage/backup/metadata.ts";
 
@@ -22,7 +22,7 @@ export function readOrigin(directory: string): Origin {
     );
   }
   const begun = new Date().toISOString();
-  const tokenHash = rememberedToken(directory);
+  const tokenHash = storedTokenHash(directory);
   return {
     begun,
     market: market.name,

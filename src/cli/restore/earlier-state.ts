@@ -19,7 +19,7 @@ export interface EarlierState {
   readonly time: number;
 }
 
-export interface KeptMarket {
+export interface MarketToRebuild {
   readonly data: string;
   readonly origin: Origin;
   /** Reads the most recent log among the market's replicas. */
@@ -29,14 +29,19 @@ export interface KeptMarket {
 }
 
 /** Builds the error for a source onto which the log cannot be replayed. `loss` describes what an ordinary restore would lose. */
-export function misfit(source: string, data: string, why: string, loss?: string): CommandFailure {
+export function incompatibleSourceFailure(
+  source: string,
+  data: string,
+  why: string,
+  loss?: string,
+): CommandFailure {
   return new CommandFailure(exitCodes.verification, `${source} ${why}. Nothing was changed.`, [
-    `Name another backup or archive, or create a new market from this one with \`bazaar restore ${shellWord(source)} --data ${shellWord(`${data}/restored`)}\`.`,
+    `Use another backup or archive, or create a new market from this one with \`bazaar restore ${shellWord(source)} --data ${shellWord(`${data}/restored`)}\`.`,
     ...(loss === undefined ? [] : [loss]),
   ]);
 }
 
-const otherMarket = (source: string, { data, origin }: KeptMarket): CommandFailure =>
+const wrongMarketFailure = (source: string, { data, origin }: MarketToRebuild): CommandFailure =>
   usageFailure(
     `${source} has no copy of the market in ${data}, whose id is ${origin.cluster}. Nothing was changed.`,
     "Name a backup or the archive of this market. A restored market has a new id.",
@@ -45,7 +50,7 @@ const otherMarket = (source: string, { data, origin }: KeptMarket): CommandFailu
 /** Fills an empty store from a backup file or an archive. Throws `CommandFailure` if the source has no usable state of the market. */
 export function fillEarlierState(
   source: string,
-  market: KeptMarket,
+  market: MarketToRebuild,
   store: Store,
   output: RestoreOutput,
 ): Promise<EarlierState> {
@@ -54,7 +59,7 @@ export function fillEarlierState(
 
 async function fromFile(
   path: string,
-  market: KeptMarket,
+  market: MarketToRebuild,
   store: Store,
   { progress }: RestoreOutput,
 ): Promise<EarlierState> {
@@ -70,9 +75,9 @@ async function fromFile(
       origin.secret === secret &&
       restoration?.backupPosition === contents.position &&
       Object.keys(restoration.accepted ?? {}).length === 0;
-    if (!isOwn && !isFirstState) throw otherMarket(path, market);
+    if (!isOwn && !isFirstState) throw wrongMarketFailure(path, market);
     const state = await fillStore(
-      progress.ofFile(file, "restoring"),
+      progress.trackFile(file, "restoring"),
       backup,
       isOwn ? undefined : restoration,
       store,
@@ -85,7 +90,7 @@ async function fromFile(
 
 async function fromArchive(
   location: string,
-  market: KeptMarket,
+  market: MarketToRebuild,
   store: Store,
   { say, progress }: RestoreOutput,
 ): Promise<EarlierState> {
@@ -94,8 +99,8 @@ async function fromArchive(
   // A copy of the market's folder may have any name.
   const folder =
     folders.find(({ id }) => id === origin.cluster) ?? folders.find((each) => each.location === location);
-  if (folder === undefined) throw otherMarket(location, market);
-  const { objects, inventory } = progress.ofArchive({
+  if (folder === undefined) throw wrongMarketFailure(location, market);
+  const { objects, inventory } = progress.trackArchive({
     objects: folder.objects,
     inventory: await takeInventory(folder.objects),
   });
@@ -103,17 +108,17 @@ async function fromArchive(
     say(`Warning: ${line}`),
   );
   if (copy === undefined) throw noUsableCopyFailure();
-  if (copy.backup.origin.cluster !== origin.cluster) throw otherMarket(location, market);
+  if (copy.backup.origin.cluster !== origin.cluster) throw wrongMarketFailure(location, market);
   const comparison = await compareLog(inventory, readLog);
   if (comparison === "ahead" || comparison === "forked")
-    throw misfit(folder.location, data, "has entries that the log lacks");
+    throw incompatibleSourceFailure(folder.location, data, "has entries that the log lacks");
   const segments = inventory.segments.filter(
     ({ first }) => first <= neededThrough && copy.copy.index < neededThrough,
   );
   const needed = { objects, inventory: { ...inventory, copies: [copy.copy], segments } };
   const { last, market: replayed, problem } = await replay(needed, copy, Number.POSITIVE_INFINITY, store);
   if (problem !== undefined)
-    throw misfit(
+    throw incompatibleSourceFailure(
       folder.location,
       data,
       `cannot be replayed up to the beginning of the log: ${problem}`,

@@ -21,14 +21,15 @@ import { duplicateStore } from "../../storage/sqlite/file/duplicate-store.ts";
 import { storedIndex } from "../../storage/sqlite/file/stored-index.ts";
 import { readBatch } from "../../storage/store/entry-input.ts";
 import { readOrigin } from "./backup-origin.ts";
-import { type EarlierState, fillEarlierState, misfit } from "./earlier-state.ts";
+import { type EarlierState, fillEarlierState, incompatibleSourceFailure } from "./earlier-state.ts";
 import { fullDiskNotice, type RestoreOutput } from "./restore-source.ts";
 
 const emptyState: EarlierState = { index: 0, term: 0, time: 0 };
 
 /** The scratch directory is inside the replica's directory, because that may be a separate volume. */
-const scratchOf = ({ directory }: ReplicaLog): string => join(directory, "rebuild.tmp");
-const removeScratch = (log: ReplicaLog): void => rmSync(scratchOf(log), { recursive: true, force: true });
+const scratchDirectoryOf = ({ directory }: ReplicaLog): string => join(directory, "rebuild.tmp");
+const removeScratch = (log: ReplicaLog): void =>
+  rmSync(scratchDirectoryOf(log), { recursive: true, force: true });
 
 /**
  * `source` is a backup file, an archive, or a replica's log that was never compacted. The caller holds the lock of `data`.
@@ -43,14 +44,14 @@ export async function rebuildDatabases(
   if (engineUrl !== undefined) await requireOwnLog(engineUrl, origin.cluster);
   output.progress.begin("reading the log");
   const logs = await replicaLogs(data, engineUrl);
-  const wholeLog = logs.find(({ directory }) => resolve(source) === join(directory, "log"));
-  const first = wholeLog ?? present(logs[0], "a replica");
-  if (wholeLog !== undefined && wholeLog.base.index > 0)
+  const uncompactedLog = logs.find(({ directory }) => resolve(source) === join(directory, "log"));
+  const first = uncompactedLog ?? present(logs[0], "a replica");
+  if (uncompactedLog !== undefined && uncompactedLog.base.index > 0)
     throw usageFailure(
-      `${source} begins after entry ${wholeLog.base.index}.`,
+      `${source} begins after entry ${uncompactedLog.base.index}.`,
       "Name a backup or the archive.",
     );
-  if (hasLostEnd(first))
+  if (isLogTruncated(first))
     throw new CommandFailure(
       exitCodes.verification,
       `The log of ${first.directory} is lost or damaged, so it cannot be kept. Nothing was changed.`,
@@ -63,19 +64,20 @@ export async function rebuildDatabases(
   try {
     const state = await retryIfPruned(() => {
       logs.forEach(removeScratch);
-      return withNewStore(scratchOf(first), first.identity, fullDiskNotice(data), async (store) =>
-        wholeLog === undefined ? await fillEarlierState(source, market, store, output) : emptyState,
+      return withNewStore(scratchDirectoryOf(first), first.identity, fullDiskNotice(data), async (store) =>
+        uncompactedLog === undefined ? await fillEarlierState(source, market, store, output) : emptyState,
       );
     }, output.say);
-    const why = await whyNotContinued(state, first);
-    if (why !== undefined) throw misfit(source, data, why, lossOf(state, first, data));
+    const why = await replayProblem(state, first);
+    if (why !== undefined)
+      throw incompatibleSourceFailure(source, data, why, dataLossNote(state, first, data));
     for (const log of logs) {
       // A replica that is left out copies the state of a peer if it needs to.
-      if (log === first || hasLostEnd(log) || (await whyNotContinued(state, log)) !== undefined) continue;
-      await duplicateStore(scratchOf(first), scratchOf(log), log.identity.replica);
-      output.print(install(log, state));
+      if (log === first || isLogTruncated(log) || (await replayProblem(state, log)) !== undefined) continue;
+      await duplicateStore(scratchDirectoryOf(first), scratchDirectoryOf(log), log.identity.replica);
+      output.print(installDatabase(log, state));
     }
-    output.print(install(first, state));
+    output.print(installDatabase(first, state));
   } finally {
     logs.forEach(removeScratch);
   }
@@ -92,7 +94,7 @@ async function requireOwnLog(url: string, cluster: string): Promise<void> {
 }
 
 /** Whether the log has lost its last entries. The replica's database may then hold the only copy of the newest orders. */
-function hasLostEnd({ directory, last }: ReplicaLog): boolean {
+function isLogTruncated({ directory, last }: ReplicaLog): boolean {
   try {
     return last.index === 0 || last.index < storedIndex(directory);
   } catch (error) {
@@ -101,7 +103,7 @@ function hasLostEnd({ directory, last }: ReplicaLog): boolean {
   }
 }
 
-async function whyNotContinued(state: EarlierState, log: ReplicaLog): Promise<string | undefined> {
+async function replayProblem(state: EarlierState, log: ReplicaLog): Promise<string | undefined> {
   const ends = `ends at entry ${state.index}`;
   if (state.index < log.base.index) return `${ends}, but the log begins only at entry ${log.base.index + 1}`;
   if (state.index > log.last.index) return `${ends}, but the log ends at entry ${log.last.index} already`;
@@ -129,20 +131,27 @@ async function sharesHistory(
   return false;
 }
 
-function lossOf({ index }: EarlierState, { directory, last }: ReplicaLog, data: string): string | undefined {
+function dataLossNote(
+  { index }: EarlierState,
+  { directory, last }: ReplicaLog,
+  data: string,
+): string | undefined {
   if (index > last.index) return undefined;
   return `That market would lack all later orders. \`bazaar log show ${basename(directory)} --uncommitted --data ${shellWord(data)}\` lists the commands that the log still has.`;
 }
 
 /** Moves the database from the scratch directory into place, and returns a message for the operator. */
-function install(log: ReplicaLog, { index }: EarlierState): string {
+function installDatabase(log: ReplicaLog, { index }: EarlierState): string {
   const { directory, last } = log;
   const lock = lockDirectory(directory);
   try {
-    const aside = quarantineFiles(directory, new StoreDamage("the old one was replaced by an earlier state"));
-    renameSync(storeFile(scratchOf(log)), storeFile(directory));
+    const quarantined = quarantineFiles(
+      directory,
+      new StoreDamage("the old one was replaced by an earlier state"),
+    );
+    renameSync(storeFile(scratchDirectoryOf(log)), storeFile(directory));
     syncDirectory(directory);
-    const kept = aside === undefined ? "" : ` The old one is kept as ${aside.file}.`;
+    const kept = quarantined === undefined ? "" : ` The old one is kept as ${quarantined.file}.`;
     return `${basename(directory)} has a new database as of entry ${index}, and its log continues to entry ${last.index}.${kept}\n`;
   } finally {
     lock.release();

@@ -1,11 +1,11 @@
 /** Creates a market from a backup or an archive, for `restore` and `up --auto-restore`. */
 
-import { rememberToken } from "../../processes/supervisor/data-directory/access-token.ts";
+import { storeTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
 import type { Engine, HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { createRestoredCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { buildReplicas } from "../../storage/backup/restored-replicas.ts";
 import { fullDiskNotice, type RestoreOutput, type RestoreSource } from "./restore-source.ts";
-import { describeLosses, protectionWarning } from "./restore-text.ts";
+import { printLosses, protectionWarning } from "./restore-text.ts";
 
 export interface RestoreTarget {
   /** The target data directory. It must be locked, and must not contain a market. */
@@ -23,14 +23,14 @@ export async function restoreInto(
 ): Promise<void> {
   const cluster = { orders: Number(orders ?? origin.replicas), secret: origin.secret, host };
   await createRestoredCluster(directory, cluster, log.engine, async (replicas) => {
-    rememberToken(directory, origin.tokenHash);
+    storeTokenHash(directory, origin.tokenHash);
     const { state, restoration } = await buildReplicas(
       replicas,
       (store) => fill(store).finally(() => progress.begin("writing the replicas")),
       fullDiskNotice(directory),
       log.url,
     );
-    describeLosses(restoration, say);
+    printLosses(restoration, say);
     const warning = protectionWarning(origin, state);
     if (warning !== undefined) say(`Warning: ${warning}`);
     return { market: state.definition, restorations: [...origin.restorations, restoration] };

@@ -14,8 +14,8 @@ test("a restore says every five seconds how far it has read", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
   const lines: string[] = [];
   const progress = new RestoreProgress((line) => lines.push(line));
-  const archive = progress.ofArchive({ objects, inventory: await takeInventory(objects) });
-  const file = progress.ofFile(
+  const archive = progress.trackArchive({ objects, inventory: await takeInventory(objects) });
+  const file = progress.trackFile(
     { stat: async () => ({ size: 200 }), read: async () => ({ bytesRead: 1 }) },
     "checking",
   );

@@ -1,10 +1,10 @@
-/** Says every few seconds what a long restore or check is reading, so that it does not seem to hang. */
+/** Reports every few seconds what a long restore or check is reading, so that it does not seem to hang. */
 
 import { isoTime } from "../../lib/iso-time.ts";
 import type { ArchivedMarket } from "../../storage/archive/restore/replay.ts";
 import type { BackupFile } from "../../storage/backup/chunks.ts";
 
-const everySeconds = 5;
+const reportIntervalSeconds = 5;
 
 export class RestoreProgress {
   readonly #timer: NodeJS.Timeout;
@@ -13,9 +13,9 @@ export class RestoreProgress {
   constructor(say: (line: string) => void) {
     let seconds = 0;
     this.#timer = setInterval(() => {
-      seconds += everySeconds;
+      seconds += reportIntervalSeconds;
       say(`after ${seconds} s: ${this.#activity()}`);
-    }, everySeconds * 1_000).unref();
+    }, reportIntervalSeconds * 1_000).unref();
   }
 
   begin(activity: string): void {
@@ -23,7 +23,7 @@ export class RestoreProgress {
   }
 
   /** Wraps a backup file so that its reads are reported as progress. */
-  ofFile(file: BackupFile, subcommand: string): BackupFile {
+  trackFile(file: BackupFile, action: string): BackupFile {
     let size = 1;
     return {
       stat: async () => {
@@ -31,14 +31,14 @@ export class RestoreProgress {
         return { size };
       },
       read: (into, offset, length, position) => {
-        this.begin(`${subcommand} the backup, ${Math.floor((100 * position) / size)} %`);
+        this.begin(`${action} the backup, ${Math.floor((100 * position) / size)} %`);
         return file.read(into, offset, length, position);
       },
     };
   }
 
   /** Wraps an archived market so that its reads are reported as progress. */
-  ofArchive(archive: ArchivedMarket): ArchivedMarket {
+  trackArchive(archive: ArchivedMarket): ArchivedMarket {
     const get = (key: string): Promise<Uint8Array> => {
       this.#activity = () => `reading ${describeObject(archive, key)}`;
       return archive.objects.get(key);

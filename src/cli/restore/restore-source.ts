@@ -30,12 +30,12 @@ import type { FilledStoreState } from "../../storage/backup/restored-replicas.ts
 import { restorationOf } from "../../storage/backup/restored-state.ts";
 import type { Store } from "../../storage/store/port.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { timeOf } from "../arguments/time-flag.ts";
-import { reportCarried } from "./carry-report.ts";
+import { parseTimeFlag } from "../arguments/time-flag.ts";
+import { reportCarriedOver } from "./carry-over-report.ts";
 import { DroppedFiles } from "./dropped-files.ts";
 import type { RestoreProgress } from "./restore-progress.ts";
-import { describeState, keptLine } from "./restore-text.ts";
-import { readUndo } from "./undo-flag.ts";
+import { describeState, preservedCommandsLine } from "./restore-text.ts";
+import { parseUndoFlag } from "./undo-flag.ts";
 
 /** `check` and `fill` both print a summary of the source. All methods throw `CommandFailure` if the source is damaged. */
 export interface RestoreSource {
@@ -68,8 +68,8 @@ export function openSource(path: string, flags: SourceFlags, output: RestoreOutp
   if (isUrl(path) || isDirectory(path)) return archiveSource(path, flags, output);
   if (flags.until === undefined && !flags.undo?.length) return fileSource(path, output);
   throw usageFailure(
-    `${flags.until === undefined ? "--undo" : "--until"} needs an archive, and ${path} is none.`,
-    "Name the place that `up --archive` was given.",
+    `${flags.until === undefined ? "--undo" : "--until"} needs an archive, but ${path} is not a directory or a URL.`,
+    "Give the directory or URL that was passed to `up --archive`.",
   );
 }
 
@@ -94,7 +94,7 @@ export async function openBackupFile(
     if (systemCode(error) === undefined) throw error;
     throw usageFailure(`${path} cannot be read: ${(error as Error).message}.`);
   }
-  const backup = await checkBackup(progress.ofFile(file, "checking")).catch(async (error: unknown) => {
+  const backup = await checkBackup(progress.trackFile(file, "checking")).catch(async (error: unknown) => {
     await file.close();
     if (!(error instanceof BackupDamaged)) throw error;
     throw new CommandFailure(exitCodes.verification, `${path}: ${error.message}`, [
@@ -115,7 +115,7 @@ async function fileSource(path: string, { print, progress }: RestoreOutput): Pro
       const restoration = { ...restorationOf(state.counters), accepted: {} };
       const base = { index: logIndex(contents.index), term: term(contents.term) };
       return {
-        state: await fillStore(progress.ofFile(file, "restoring"), backup, restoration, store),
+        state: await fillStore(progress.trackFile(file, "restoring"), backup, restoration, store),
         base,
         restoration,
       };
@@ -124,7 +124,7 @@ async function fileSource(path: string, { print, progress }: RestoreOutput): Pro
   };
 }
 
-const copyAdvice =
+const newFullCopyAdvice =
   "If the market still runs, `bazaar archive copy` repairs the archive with a new full copy.";
 
 async function archiveSource(
@@ -133,13 +133,13 @@ async function archiveSource(
   { print, say, progress }: RestoreOutput,
 ): Promise<RestoreSource> {
   const warn = (line: string): void => say(`Warning: ${line}`);
-  const untilMs = until === undefined ? untilNewest : momentOf(until);
-  const archive = progress.ofArchive(await findMarket(location));
+  const untilMs = until === undefined ? untilNewest : parseUntilFlag(until);
+  const archive = progress.trackArchive(await findMarket(location));
   const directory = resolve(data);
   const restore: ArchiveRestore = {
     archive,
     untilMs,
-    undo: readUndo(undo),
+    undo: parseUndoFlag(undo),
     warn,
     scratch: join(directory, "newest.tmp"),
     onFull: fullDiskNotice(directory),
@@ -153,7 +153,7 @@ async function archiveSource(
   /** A new full copy makes the newest state restorable again, but not earlier points in time. */
   const adviseCopy = (error: unknown): never => {
     if (!(error instanceof CommandFailure) || untilMs !== untilNewest) throw error;
-    throw new CommandFailure(error.exitCode, error.message, [copyAdvice, ...error.advice]);
+    throw new CommandFailure(error.exitCode, error.message, [newFullCopyAdvice, ...error.advice]);
   };
   const copy = await startingCopy(restore).catch(adviseCopy);
   const { tokenHash, ...rest } = copy.backup.origin;
@@ -173,7 +173,7 @@ async function archiveSource(
       ];
       for (const line of damage) print(`damaged     ${line}\n`);
       const scratch = await mkdtemp(join(tmpdir(), "bazaar-check-"));
-      const trial = { ...restore, scratch, onFull: refuseFullDisk(scratch) };
+      const trial = { ...restore, scratch, onFull: exitOnFullDisk(scratch) };
       const { market, atMs } = await withScratchStore(trial, (store) =>
         replayToGoal(trial, copy, store),
       ).catch(adviseCopy);
@@ -182,7 +182,7 @@ async function archiveSource(
       throw new CommandFailure(
         exitCodes.verification,
         "The archive is damaged. This state can be restored, but perhaps not every earlier one.",
-        copy.copy === archive.inventory.copies.at(-1) && current !== undefined ? [] : [copyAdvice],
+        copy.copy === archive.inventory.copies.at(-1) && current !== undefined ? [] : [newFullCopyAdvice],
       );
     },
     async fill(store) {
@@ -193,7 +193,7 @@ async function archiveSource(
       };
       const accepted = await readAcceptedLosses(archive.objects);
       const related = await findRelatives(location, origin, accepted, warn);
-      const relatives = related.map((each) => ({ ...each, ...progress.ofArchive(each) }));
+      const relatives = related.map((each) => ({ ...each, ...progress.trackArchive(each) }));
       const filled = await fillFromArchive(
         { ...restore, relatives, accepted, dropped: files, onNewest },
         copy,
@@ -201,7 +201,8 @@ async function archiveSource(
       );
       const { state, restoration, atMs } = filled;
       const counters = { ...state.counters, position: position(restoration.backupPosition) };
-      const later = keptLine(filled.kept) + dropped + (await reportCarried(directory, filled));
+      const later =
+        preservedCommandsLine(filled.kept) + dropped + (await reportCarriedOver(directory, filled));
       print(describeState(origin, { ...state, counters }, moment(atMs)) + later);
       return filled;
     },
@@ -209,16 +210,16 @@ async function archiveSource(
 }
 
 /** Checks run unattended, so a full disk fails the check instead of making it wait. */
-const refuseFullDisk = (scratch: string) => (): never => {
+const exitOnFullDisk = (scratch: string) => (): never => {
   rmSync(scratch, { recursive: true, force: true });
   process.stderr.write(
-    `The check needs room for the market's database in ${tmpdir()}. Name another directory in TMPDIR.\n`,
+    `The check needs space for the market's database, but ${tmpdir()} is full. Set TMPDIR to another directory.\n`,
   );
   return process.exit(exitCodes.failure);
 };
 
-function momentOf(text: string): number {
-  const ms = Date.parse(timeOf("until", text));
+function parseUntilFlag(text: string): number {
+  const ms = Date.parse(parseTimeFlag("until", text));
   if (ms <= Date.now()) return ms;
   throw usageFailure(
     `--until ${text} is ${isoTime(ms)}, which is in the future.`,

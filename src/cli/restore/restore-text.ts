@@ -1,4 +1,4 @@
-/** What `restore` says about a backup or an archive. */
+/** Formats the summaries and warnings that `restore` prints about a backup or an archive. */
 
 import { accessTable, defaultAccess, keysTable } from "../../features/access/tables.ts";
 import { salesTable } from "../../features/waiting-room/tables.ts";
@@ -20,7 +20,7 @@ function accessText(state: MarketState): string {
 export function protectionWarning({ tokenHash }: Origin, state: MarketState): string | undefined {
   const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
   if (kind !== "open" || tokenHash !== undefined) return undefined;
-  return "The restored market has no protection: its access is open, and it knows no BAZAAR_TOKEN. Unless you start it with that variable or with --access shop, anybody who reaches it through a proxy or from this machine can change items and cancel orders.";
+  return "The restored market has no protection: its access is open, and it has no BAZAAR_TOKEN. Unless you start it with that variable or with --access shop, anybody who reaches it through a proxy or from this machine can change items and cancel orders.";
 }
 
 function salesLine(state: MarketState): string {
@@ -49,9 +49,9 @@ export function describeState(
 }
 
 /** Reports which later commands a point-in-time restore has preserved. `kinds` lists their command kinds. */
-export function keptLine(kinds: readonly string[]): string {
+export function preservedCommandsLine(kinds: readonly string[]): string {
   const counted = Array.from(
-    // `describeLosses` explains the skipped numbers.
+    // `printLosses` explains the skipped numbers.
     Map.groupBy(
       kinds.filter((kind) => kind !== "skip-orders"),
       (kind) => kind,
@@ -62,12 +62,12 @@ export function keptLine(kinds: readonly string[]): string {
 }
 
 /** Print what was lost since the backup, and what that means for clients. */
-export function describeLosses(
+export function printLosses(
   { backupOrders, backupPosition, resumedAfter, nextOrder }: Restoration,
   say: (line: string) => void,
 ): void {
   say(
-    `If the original market went on after the backup, that is lost: orders with number ${backupOrders} or higher, and positions above ${backupPosition}.`,
+    `If the original market kept running after the backup, its later changes are lost: orders with number ${backupOrders} or higher, and positions above ${backupPosition}.`,
   );
   const numbers =
     nextOrder === undefined
@@ -78,6 +78,6 @@ export function describeLosses(
     `New items may get the ids of items that ${nextOrder === undefined ? "were added after the backup" : "cannot be read from the archive"}.`,
   );
   say(
-    "Idempotency-Keys that clients chose after the backup are unknown, unless their change was carried over or their shipped order was written off: a client that repeats such a request orders or refunds anew.",
+    "Idempotency-Keys that clients chose after the backup are unknown, unless their change was carried over or their shipped order was written off: if a client repeats such a request, the order or refund is made again.",
   );
 }

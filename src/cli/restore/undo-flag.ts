@@ -3,14 +3,14 @@ import { changeGroups } from "../../app/carried-changes.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 
 /** Returns groups of changes, order numbers and cluster ids. Throws `CommandFailure` for anything else. */
-export function readUndo(values: readonly string[]): ReadonlySet<string> {
+export function parseUndoFlag(values: readonly string[]): ReadonlySet<string> {
   const words = values.flatMap((value) => value.split(",")).map((word) => word.trim());
-  const wrong = words.find(
+  const invalid = words.find(
     (word) => !changeGroups.some((group) => group === word) && !/^(0|[1-9]\d{0,14}|[0-9a-f]{32})$/.test(word),
   );
-  if (wrong === undefined) return new Set(words);
+  if (invalid === undefined) return new Set(words);
   throw usageFailure(
-    `--undo cannot undo ${JSON.stringify(wrong)}.`,
+    `--undo cannot undo ${JSON.stringify(invalid)}.`,
     `Name ${changeGroups.join(", ")}, an order's number, or the id of another market in the archive.`,
   );
 }

@@ -21,7 +21,7 @@ export async function announceOffice(url: string, data: string, output: UpOutput
   try {
     const secret = await addFirstKey(data);
     const text = secret
-      ? `${secret} (may do everything; save it, it is not shown again)`
+      ? `${secret} (has every permission; save it, it is not shown again)`
       : `use yours, or make another with ${command}`;
     output.announce("key", `key         ${text}`, {});
   } catch (error) {

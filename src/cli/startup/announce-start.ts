@@ -4,13 +4,13 @@ import type { SettingInForce } from "../../lib/command-line/setting.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
 import { poll } from "../../lib/waiting.ts";
 import { servedConnectionsMax } from "../../processes/frontend/connections/client-connections.ts";
-import type { RunShape } from "../../processes/supervisor/children/layout.ts";
+import type { RunSettings } from "../../processes/supervisor/children/layout.ts";
 import { openFilesMax } from "../../processes/supervisor/children/open-files.ts";
 import { fileSystemProblem } from "../../processes/supervisor/data-directory/file-system.ts";
 import type { RunningSystem } from "../../processes/supervisor/system.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { unusedSettingsWarning } from "../new-shop/shop-files.ts";
-import { accessText, missingItemsWarning, openSellsWarning } from "./up-options.ts";
+import { accessText, missingItemsWarning, unprotectedSellsWarning } from "./up-options.ts";
 import type { UpOutput } from "./up-output.ts";
 
 /** If the start takes longer than this, `up` lists the processes that are not ready yet. */
@@ -23,14 +23,14 @@ const courseWarning =
   "without an order, gives two orders the same number and shows stale items. Try it with `kill leader` and\n" +
   "`pause order-3`; docs/course/published-protocol.md explains why. Do not keep real data in it.\n";
 
-/** Says which token protects the market, unless the operator has set it. */
+/** Prints which token protects the market, unless the operator has set it. */
 export function announceToken(system: RunningSystem, output: UpOutput): void {
   const { tokenFile, earlierTokenHash } = system.cluster;
   if (earlierTokenHash !== undefined)
     output.say(
       "info",
       "notice",
-      "BAZAAR_TOKEN is not set, so the market stays protected by the token of an earlier start. To end that, start with --no-token.",
+      "BAZAAR_TOKEN is not set, so the market stays protected by the token of an earlier start. To remove that protection, start with --no-token.",
     );
   else if (tokenFile !== undefined) {
     output.say(
@@ -107,7 +107,7 @@ export function startWarnings(
 async function waitForLeader({ supervisor }: RunningSystem, output: UpOutput): Promise<void> {
   const { leader } = await poll(
     leaderWait,
-    () => supervisor.wholeStatus(),
+    () => supervisor.statusOfAllHosts(),
     (cluster) => cluster.leader !== null,
   );
   if (leader === null)
@@ -132,7 +132,7 @@ async function announceAccess(
   const kind = isCourse ? "open" : processes.find(({ access }) => access !== undefined)?.access;
   const message = accessText(kind, isCourse ? {} : cluster, market, guardsSells);
   output.announce("access", `access      ${message}`, { message, access: kind });
-  const warning = openSellsWarning(market, guardsSells, cluster.token !== undefined);
+  const warning = unprotectedSellsWarning(market, guardsSells, cluster.token !== undefined);
   if (kind === "open" && warning !== undefined) output.say("warn", "warning", warning);
 }
 
@@ -147,11 +147,15 @@ export async function announceConsole(
   if (output.isJson)
     return output.say("info", "notice", "--print json opens no console; run `bazaar console` for one.");
   try {
-    const { openConsole } = await import("./console-address.ts");
+    const { openConsole } = await import("./open-console.ts");
     output.announce("console", `console     ${await openConsole(directory, flags)}`, {});
   } catch (error) {
     // The market can run without the console.
-    output.say("warn", "warning", `There is no console: ${error instanceof Error ? error.message : error}`);
+    output.say(
+      "warn",
+      "warning",
+      `The console could not be started: ${error instanceof Error ? error.message : error}`,
+    );
   }
 }
 
@@ -190,7 +194,7 @@ export async function announceReady(
 export async function warmUpAndReport(
   { supervisor }: RunningSystem,
   directory: string,
-  shape: RunShape,
+  runSettings: RunSettings,
   output: UpOutput,
   isStopping: () => boolean,
 ): Promise<void> {
@@ -199,10 +203,10 @@ export async function warmUpAndReport(
   const { formatReplica } = await import("../../processes/replica/format-replica.ts");
   await warmUp(supervisor, {
     directory,
-    shape,
+    runSettings,
     output,
     isStopping,
-    format: (replica, identity) => formatReplica(replica, identity, shape.segmentBytes),
+    format: (replica, identity) => formatReplica(replica, identity, runSettings.segmentBytes),
   }).then(
     (orders) => output.say("info", "notice", `warmed up with ${orders} scratch orders`),
     (error: unknown) => {

@@ -6,7 +6,7 @@ import { bucketOf, isUrl } from "../../storage/archive/objects/location.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 
 /** Throws `CommandFailure` for flags that can never work. An archive that cannot be reached does not stop a start. */
-export function archiveOf(flags: FlagsOf<"up">): ArchiveConfig | undefined {
+export function archiveConfigOf(flags: FlagsOf<"up">): ArchiveConfig | undefined {
   const { archive, "archive-keep": keepDays } = flags;
   if (archive === undefined && flags["auto-restore"])
     throw usageFailure("--auto-restore needs --archive.", "Name the archive, or leave --auto-restore out.");

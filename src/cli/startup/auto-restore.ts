@@ -1,4 +1,4 @@
-/** `up --auto-restore`: restores a lost market from its archive. Wherever a person would have to decide, it refuses. */
+/** `up --auto-restore`: restores a lost market from its archive. It refuses if the restore needs an operator's decision. */
 
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
@@ -28,16 +28,16 @@ import {
 import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
 import { RestoreProgress } from "../restore/restore-progress.ts";
 import { openSource } from "../restore/restore-source.ts";
-import type { Start } from "./start-guard.ts";
+import type { StartContext } from "./start-guard.ts";
 
 /** A running market writes to its archive at least this often, even when it is idle. */
-const silenceMs = 75_000;
-const lookEveryMs = 1_000;
+const archiveWriteIntervalMsMax = 75_000;
+const pollIntervalMs = 1_000;
 const warningName = "auto-restore";
 
 /** Restores the market into the data directory, or throws `CommandFailure`. */
 export async function autoRestore(
-  start: Start,
+  start: StartContext,
   target: Omit<RestoreTarget, "directory">,
   say: (text: string) => void,
 ): Promise<void> {
@@ -49,11 +49,11 @@ export async function autoRestore(
   const progress = new RestoreProgress(say);
   try {
     const { markets, ignoredIds } = await archivedMarkets(start);
-    const market = await lostMarket(start, markets);
+    const market = await chooseMarketToRestore(start, markets);
     const { location, lastMs = 0 } = market;
     say(`${data} has no market: restoring ${location}`);
     progress.begin(
-      `waiting until the archive has been unchanged for ${silenceMs / 1_000} s, in case its market still runs`,
+      `waiting until the archive has been unchanged for ${archiveWriteIntervalMsMax / 1_000} s, in case its market still runs`,
     );
     await requireStopped(market);
     const output = { say, print: (text: string) => say(text.trimEnd()), progress };
@@ -86,7 +86,7 @@ interface ArchivedMarkets {
   readonly ignoredIds: readonly string[];
 }
 
-async function archivedMarkets({ location, name, ignored }: Start): Promise<ArchivedMarkets> {
+async function archivedMarkets({ location, name, ignored }: StartContext): Promise<ArchivedMarkets> {
   const markets: MarketSummary[] = [];
   const ignoredIds: string[] = [];
   for (const folder of await marketFolders(openArchive(location, process.env, restoreRetries), location)) {
@@ -108,8 +108,8 @@ async function isIgnored({ id, objects }: MarketFolder, ignored: readonly string
   return exempt > 0 && lastArchivedIndex(await listArchiveEnd(objects, exempt)) <= exempt;
 }
 
-async function lostMarket(
-  { data, location, name }: Start,
+async function chooseMarketToRestore(
+  { data, location, name }: StartContext,
   markets: readonly MarketSummary[],
 ): Promise<MarketSummary> {
   if (markets.length === 0) {
@@ -133,11 +133,11 @@ async function lostMarket(
 }
 
 async function requireStopped({ objects, location, lastMs = 0 }: MarketSummary): Promise<void> {
-  const withinMs = Math.min(silenceMs, lastMs + silenceMs - Date.now());
+  const withinMs = Math.min(archiveWriteIntervalMsMax, lastMs + archiveWriteIntervalMsMax - Date.now());
   if (withinMs <= 0) return;
   const end = (await listSegments(objects, 0, true)).at(-1)?.last ?? 0;
   const later = await poll(
-    { withinMs, everyMs: lookEveryMs },
+    { withinMs, everyMs: pollIntervalMs },
     async () => (await listSegments(objects, end + 1))[0],
   );
   if (later === undefined) return;

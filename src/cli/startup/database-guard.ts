@@ -1,7 +1,11 @@
-/** A market whose replicas have all lost their databases would wait for ever, so `up` ends instead, or rebuilds them. */
+/** A market whose replicas have all lost their databases would wait forever, so `up` either exits or rebuilds the databases. */
 import { present } from "../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
-import { allReplicaFiles, keepsOwnLog, type ReplicaFiles } from "../../processes/inspection/replica-files.ts";
+import {
+  allReplicaFiles,
+  type ReplicaFiles,
+  usesEmbeddedLog,
+} from "../../processes/inspection/replica-files.ts";
 import type { Deployment } from "../../protocol/recovery-advice.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import {
@@ -17,12 +21,14 @@ import { StoreDamage } from "../../storage/sqlite/file/damage.ts";
 type Warn = (message: string) => void;
 
 /** On an external engine, a host that is absent may still have a database. */
-const replicasIn = (data: string): readonly ReplicaFiles[] =>
-  keepsOwnLog(data) ? allReplicaFiles(data) : [];
+const embeddedLogReplicas = (data: string): readonly ReplicaFiles[] =>
+  usesEmbeddedLog(data) ? allReplicaFiles(data) : [];
 
 /** If the market has no usable database, returns the cause and the commands that recover it. The market may be running. */
 export async function lostDatabaseAdvice(market: Deployment): Promise<string | undefined> {
-  const losses = await totalLoss(replicasIn(market.data), ({ directory }) => databaseLoss(directory));
+  const losses = await totalLoss(embeddedLogReplicas(market.data), ({ directory }) =>
+    databaseLoss(directory),
+  );
   return losses && lossAdvice(losses, market);
 }
 
@@ -32,9 +38,10 @@ export async function lostDatabaseAdvice(market: Deployment): Promise<string | u
  */
 export async function requireDatabase(market: Deployment, autoRestores: boolean, warn: Warn): Promise<void> {
   const losses = await totalLoss(
-    replicasIn(market.data),
+    embeddedLogReplicas(market.data),
     async (files) =>
-      (await databaseLoss(files.directory)) ?? (autoRestores ? await lossAtOpening(files, warn) : undefined),
+      (await databaseLoss(files.directory)) ??
+      (autoRestores ? await detectDamageOnOpen(files, warn) : undefined),
   );
   if (losses === undefined) return;
   if (!autoRestores) throw new CommandFailure(exitCodes.failure, lossAdvice(losses, market));
@@ -44,7 +51,7 @@ export async function requireDatabase(market: Deployment, autoRestores: boolean,
 }
 
 /** Detects database damage before the replica starts, so that this run of `up` can repair it. */
-async function lossAtOpening(
+async function detectDamageOnOpen(
   { directory, identity }: ReplicaFiles,
   warn: Warn,
 ): Promise<DatabaseLoss | undefined> {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { replicaId } from "../../lib/units.ts";
 import { poll } from "../../lib/waiting.ts";
-import { logInFiles, logOnEngine } from "../../processes/inspection/stored-log.ts";
+import { engineLogReader, fileLogReader } from "../../processes/inspection/stored-log.ts";
 import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { type OpenedCluster, orderName } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { isOtherMarketsLog } from "../../replication/external/check-history.ts";
@@ -29,10 +29,10 @@ export async function withLocalData(
   const { cluster, market, restorations = [] } = file;
   const record = engineUrl === undefined ? undefined : await readRecord(engineUrl);
   if (engineUrl !== undefined && (record === undefined || isOtherMarketsLog(record, cluster))) return;
-  const sharedLog = engineUrl === undefined ? undefined : logOnEngine(engineUrl);
+  const sharedLog = engineUrl === undefined ? undefined : engineLogReader(engineUrl);
   const own = replicasOf(file).map(({ id }) => {
     const files = { directory: join(data, orderName(id)), identity: { cluster, replica: replicaId(id) } };
-    return { readLog: sharedLog ?? logInFiles(files), database: openDatabase(files.directory) };
+    return { readLog: sharedLog ?? fileLogReader(files), database: openDatabase(files.directory) };
   });
   // A host that joins has no replica yet.
   const replicas: readonly StoredReplica[] =

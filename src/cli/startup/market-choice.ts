@@ -18,7 +18,7 @@ import type { StoredMarket } from "./market-comparison.ts";
 /** Loaded only for a market file, so that other starts do not load the JSON parser. */
 type JsonFile = typeof jsonFile;
 
-const problemsShown = 50;
+const shownProblemsMax = 50;
 
 /** The largest market file: enough for a million items with long titles. */
 export const marketFileBytesMax = 256 * 1024 * 1024;
@@ -35,11 +35,11 @@ async function readBytes(path: string): Promise<Uint8Array> {
     if (bytes.length <= marketFileBytesMax) return bytes;
   } catch (error) {
     const names = [...builtinMarkets.keys()];
-    const meant = nearest(path, names);
+    const suggestion = nearest(path, names);
     const reason = error instanceof Error ? error.message : String(error);
     throw usageFailure(
       `--market ${path} is neither a built-in market (${names.join(", ")}) nor a file that can be read: ${reason}.`,
-      ...(meant === undefined ? [] : [`Did you mean --market ${meant}?`]),
+      ...(suggestion === undefined ? [] : [`Did you mean --market ${suggestion}?`]),
     );
   }
   const mebibytes = marketFileBytesMax / 1024 / 1024;
@@ -81,8 +81,8 @@ function parseFile(choice: string, bytes: Uint8Array, json: JsonFile): MarketDef
       ? []
       : parsed.problems.map(({ path, problem }) => `${path === "" ? "the file" : path} ${problem}`)),
   ];
-  const lines = problems.slice(0, problemsShown).map((problem) => `  ${problem}`);
-  const more = problems.length - problemsShown;
+  const lines = problems.slice(0, shownProblemsMax).map((problem) => `  ${problem}`);
+  const more = problems.length - shownProblemsMax;
   if (more > 0) lines.push(`  and ${problems.length < problemsMax ? more : `at least ${more}`} more`);
   throw usageFailure(`${choice} is not a valid market file:\n${lines.join("\n")}`);
 }
@@ -101,7 +101,11 @@ export async function chooseMarket(choice: string, directory?: string): Promise<
   const usesThread = stored !== undefined && (await isLarge(choice));
   if (usesThread && (await matchesInThread(stored, choice))) return stored.market;
   const bytes = await readBytes(choice);
-  if (stored !== undefined && !usesThread && (await import("./market-comparison.ts")).isFileOf(stored, bytes))
+  if (
+    stored !== undefined &&
+    !usesThread &&
+    (await import("./market-comparison.ts")).matchesStoredMarket(stored, bytes)
+  )
     return stored.market;
   return parseFile(choice, bytes, await import("../arguments/json-file.ts"));
 }

@@ -7,7 +7,10 @@ import { decodeTextFile } from "../arguments/json-file.ts";
 export type StoredMarket = Pick<ClusterFile, "market" | "definitionHash">;
 
 /** Whether the market was created with this file, perhaps by an earlier version that parsed it less strictly. */
-export function isFileOf({ market, definitionHash: whole }: StoredMarket, bytes: Uint8Array): boolean {
+export function matchesStoredMarket(
+  { market, definitionHash: whole }: StoredMarket,
+  bytes: Uint8Array,
+): boolean {
   const saved = decodeTextFile(bytes);
   let value: unknown;
   try {

@@ -3,13 +3,13 @@ import { test } from "node:test";
 import { parseCommandLine } from "../arguments/parse.ts";
 import { resolveFlags } from "../arguments/settings.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { withStandalone } from "./standalone-flags.ts";
+import { applyStandaloneFlags } from "./standalone-flags.ts";
 
 async function resolved(...words: readonly string[]) {
   const parsed = parseCommandLine(["up", ...words]);
   assert.ok(parsed.kind === "run");
   const { flags, settings } = await resolveFlags(parsed, { BAZAAR_STANDALONE: "true" });
-  return withStandalone(flags as FlagsOf<"up">, settings);
+  return applyStandaloneFlags(flags as FlagsOf<"up">, settings);
 }
 
 test("standalone implies one replica, one front-end and no catalog, and accepts flags that say the same", async () => {

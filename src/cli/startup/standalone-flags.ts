@@ -3,10 +3,10 @@ import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { SettingInForce } from "../../lib/command-line/setting.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 
-const implied = { orders: "1", frontends: 1, catalogs: 0 } as const;
+const impliedFlags = { orders: "1", frontends: 1, catalogs: 0 } as const;
 
 /** Replaces defaults by the implied values. Throws `CommandFailure` if another value was given. */
-export function withStandalone<Flags extends FlagsOf<"up">>(
+export function applyStandaloneFlags<Flags extends FlagsOf<"up">>(
   flags: Flags,
   settings: readonly SettingInForce[],
 ): { readonly flags: Flags; readonly settings: readonly SettingInForce[] } {
@@ -20,9 +20,9 @@ export function withStandalone<Flags extends FlagsOf<"up">>(
   if (flags.join !== undefined) refuse("join");
   if (flags.log.engine !== "embedded") refuse("log");
   return {
-    flags: { ...flags, ...implied },
+    flags: { ...flags, ...impliedFlags },
     settings: settings.map((setting) => {
-      const value: SettingInForce["value"] | undefined = Reflect.get(implied, setting.name);
+      const value: SettingInForce["value"] | undefined = Reflect.get(impliedFlags, setting.name);
       if (value === undefined || `${value}` === `${setting.value}`) return setting;
       return setting.source === "default" ? { ...setting, value } : refuse(setting.name);
     }),

@@ -29,9 +29,9 @@ import { forgetNotes, notesIn } from "../../storage/archive/shipping/local-notes
 import { lastArchiveDirectory } from "../../storage/archive/shipping/start-archiver.ts";
 import { withLocalData } from "./local-data.ts";
 
-const statMs = 1_000;
+const statTimeoutMs = 1_000;
 
-export interface Start {
+export interface StartContext {
   /** The data directory, which is locked. */
   readonly data: string;
   /** The archive's location. */
@@ -47,17 +47,21 @@ type Warn = (message: string) => void;
 
 /** Throws `CommandFailure` if the market must not start. `cluster` is `undefined` if the market is about to be created. */
 export async function guardStart(
-  start: Start,
+  start: StartContext,
   cluster: OpenedCluster | undefined,
   warn: Warn,
 ): Promise<void> {
   if (cluster !== undefined)
-    return await withLocalData(start, cluster, warn, (data) => guard(start, data, warn));
+    return await withLocalData(start, cluster, warn, (data) => checkForMissingSales(start, data, warn));
   await forgetNotes(start.data);
-  await guard(start, undefined, warn);
+  await checkForMissingSales(start, undefined, warn);
 }
 
-async function guard(start: Start, data: LocalData | undefined, warn: Warn): Promise<void> {
+async function checkForMissingSales(
+  start: StartContext,
+  data: LocalData | undefined,
+  warn: Warn,
+): Promise<void> {
   const { location, name, ignored } = start;
   const notes = notesIn(start.data);
   const compare = async (place: string): Promise<readonly Finding[]> =>
@@ -73,12 +77,14 @@ async function guard(start: Start, data: LocalData | undefined, warn: Warn): Pro
   const previous = note?.location ?? used ?? location;
   const findings = used !== location && (await willBeCreated(location)) ? [] : await compare(location);
   // A newly configured archive contains no sales yet, so the previous archive is checked one last time.
-  const earlier = previous === location ? [] : await compare(previous).catch(withoutCredentials);
+  const earlier = previous === location ? [] : await compare(previous).catch(ignoreMissingCredentials);
   const missing = [...findings, ...earlier].filter(({ verdict }) =>
     ["missing", "unrelated"].includes(verdict.kind),
   );
   if (missing.length > 0 && (data === undefined || (await data.ifStopped()) !== undefined))
-    throw data === undefined ? refuseCreation(start, missing) : refuseOutdated(start, missing);
+    throw data === undefined
+      ? marketAlreadyArchivedFailure(start, missing)
+      : outdatedDataFailure(start, missing);
   for (const { location: place, verdict } of earlier)
     if (verdict.kind === "unchecked")
       warn(
@@ -97,7 +103,7 @@ async function guard(start: Start, data: LocalData | undefined, warn: Warn): Pro
 }
 
 /** A market whose archive has moved away from S3 may no longer have S3 credentials in its environment. */
-function withoutCredentials(error: unknown): readonly Finding[] {
+function ignoreMissingCredentials(error: unknown): readonly Finding[] {
   if (error instanceof CommandFailure) return [];
   throw error;
 }
@@ -106,7 +112,7 @@ function withoutCredentials(error: unknown): readonly Finding[] {
 async function willBeCreated(location: string): Promise<boolean> {
   const stateOf = (path: string) =>
     within(
-      statMs,
+      statTimeoutMs,
       stat(path).then(() => "exists", systemCode),
     );
   return (
@@ -116,7 +122,7 @@ async function willBeCreated(location: string): Promise<boolean> {
   );
 }
 
-function linesOf(missing: readonly Finding[]): string {
+function formatFindings(missing: readonly Finding[]): string {
   const related = missing.flatMap(({ location, verdict }) =>
     verdict.kind === "missing" ? `  ${location}  ${salesText(verdict.sales)}` : [],
   );
@@ -124,10 +130,10 @@ function linesOf(missing: readonly Finding[]): string {
   return [...related, marketLines(unrelated)].join("\n").trimEnd();
 }
 
-const sourceOf = ([only, another]: readonly Finding[]): string =>
+const restoreSourceOf = ([only, another]: readonly Finding[]): string =>
   only !== undefined && another === undefined ? shellWord(only.location) : "FOLDER";
 
-const flagsOf = (missing: readonly Finding[]): string =>
+const ignoreFlagsFor = (missing: readonly Finding[]): string =>
   missing
     .map(({ id, end, verdict }) => `--ignore-archived ${id}${verdict.kind === "missing" ? `@${end}` : ""}`)
     .join(" ");
@@ -136,32 +142,35 @@ const hasNoCopy = ({ verdict }: Finding): boolean =>
   (verdict.kind === "missing" && verdict.sales.problem === noFullCopyReason) ||
   (verdict.kind === "unrelated" && verdict.summary.restorations === undefined);
 
-const notRestorable =
+const notRestorableAdvice =
   "`restore` cannot recover these sales without a readable full copy. Look for the data directory that made them, or for a backup file of it.";
 
-function refuseCreation({ data, name }: Start, missing: readonly Finding[]): CommandFailure {
+function marketAlreadyArchivedFailure(
+  { data, name }: StartContext,
+  missing: readonly Finding[],
+): CommandFailure {
   return usageFailure(
-    `${data} has no market, but the archive has the market ${JSON.stringify(name)}. A new one would sell its units again, so none was created.\n${linesOf(missing)}`,
+    `${data} has no market, but the archive has the market ${JSON.stringify(name)}. A new one would sell its units again, so none was created.\n${formatFindings(missing)}`,
     "If its data is elsewhere, mount that volume or correct --data.",
     missing.every(hasNoCopy)
-      ? notRestorable
-      : `If the data is lost, run \`bazaar restore ${sourceOf(missing)} --data ${shellWord(data)}\`, or start with --auto-restore.`,
-    `To create a new market anyway, add ${flagsOf(missing)}.`,
+      ? notRestorableAdvice
+      : `If the data is lost, run \`bazaar restore ${restoreSourceOf(missing)} --data ${shellWord(data)}\`, or start with --auto-restore.`,
+    `To create a new market anyway, add ${ignoreFlagsFor(missing)}.`,
   );
 }
 
-function refuseOutdated({ data, engineUrl }: Start, missing: readonly Finding[]): CommandFailure {
+function outdatedDataFailure({ data, engineUrl }: StartContext, missing: readonly Finding[]): CommandFailure {
   const onEngine = engineUrl === undefined ? "" : " with --log and a new name on the engine";
   const has = missing.some(({ verdict }) => hasCountedSales(verdict)) ? "has" : "may have";
   const which = missing.length > 1 ? " Name the folder of the market that served your clients last." : "";
   const newArchive = missing.some(({ of }) => of === "own") ? ", and give the market a new --archive" : "";
   return usageFailure(
-    `The archive ${has} sales that the market in ${data} lacks. It could sell, ship or refund them again, so it was not started.\n${linesOf(missing)}`,
+    `The archive ${has} sales that the market in ${data} lacks. It could sell, ship or refund them again, so it was not started.\n${formatFindings(missing)}`,
     "If newer data is elsewhere, mount that volume or correct --data.",
     missing.every(hasNoCopy)
-      ? notRestorable
-      : `Otherwise run \`bazaar restore ${sourceOf(missing)} --data ${shellWord(`${data}-restored`)}\`${onEngine}, and start that directory.${which}`,
-    `To go on without these sales, add ${flagsOf(missing)}${newArchive}.`,
+      ? notRestorableAdvice
+      : `Otherwise run \`bazaar restore ${restoreSourceOf(missing)} --data ${shellWord(`${data}-restored`)}\`${onEngine}, and start that directory.${which}`,
+    `To continue without these sales, add ${ignoreFlagsFor(missing)}${newArchive}.`,
     "Their units are then on sale again, and new orders may get their numbers.",
   );
 }

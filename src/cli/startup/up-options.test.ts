@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { present } from "../../lib/assert.ts";
 import { CommandFailure } from "../../lib/command-line/command-failure.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
-import { openSellsWarning, requireOrigins, requireTokenFlags } from "./up-options.ts";
+import { requireTokenFlags, requireValidOrigins, unprotectedSellsWarning } from "./up-options.ts";
 
 const stocks = present(builtinMarkets.get("stocks"), "a market that buys");
 const toys = present(builtinMarkets.get("toys"), "a market that only sells");
@@ -16,10 +16,10 @@ test("--guard-sells requires a token", () => {
 });
 
 test("an operator with a token is warned if orders of type sell do not require it", () => {
-  assert.match(openSellsWarning(stocks, false, true) ?? "", /--guard-sells/);
-  assert.equal(openSellsWarning(stocks, true, true), undefined, "it is guarded");
-  assert.equal(openSellsWarning(stocks, false, false), undefined, "there is no token");
-  assert.equal(openSellsWarning(toys, false, true), undefined, "nobody can");
+  assert.match(unprotectedSellsWarning(stocks, false, true) ?? "", /--guard-sells/);
+  assert.equal(unprotectedSellsWarning(stocks, true, true), undefined, "it is guarded");
+  assert.equal(unprotectedSellsWarning(stocks, false, false), undefined, "there is no token");
+  assert.equal(unprotectedSellsWarning(toys, false, true), undefined, "nobody can");
 });
 
 test("origins are accepted as browsers send them", () => {
@@ -31,7 +31,7 @@ test("origins are accepted as browsers send them", () => {
     "https://xn--kse-qla.example",
     "capacitor://localhost",
   ];
-  requireOrigins(origins);
+  requireValidOrigins(origins);
 });
 
 test("anything that no browser sends as an origin is refused with a suggestion", () => {
@@ -51,7 +51,7 @@ test("anything that no browser sends as an origin is refused with a suggestion",
   ] as const;
   for (const [given, meant] of cases) {
     assert.throws(
-      () => requireOrigins(["https://shop.example", given]),
+      () => requireValidOrigins(["https://shop.example", given]),
       (error) => {
         assert.ok(error instanceof CommandFailure, given);
         assert.match(error.message, /--allow-origin must be an origin/);

@@ -15,7 +15,7 @@ import type { DialectName } from "../../protocol/dialects.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 
 /** Throws `CommandFailure` for a flag that the published protocol does not support. */
-export function requireCourseFlags(flags: FlagsOf<"up">): void {
+export function requireCourseSupportsFlags(flags: FlagsOf<"up">): void {
   const refuse = (what: string): never => {
     throw usageFailure(`--log course ${what}`);
   };
@@ -32,7 +32,7 @@ export function requireCourseFlags(flags: FlagsOf<"up">): void {
 }
 
 /** Throws `CommandFailure` for a market that the published protocol would count wrongly. */
-export function requireCourseMarket({ items, locations = [] }: MarketDefinition): void {
+export function requireCourseSupportsMarket({ items, locations = [] }: MarketDefinition): void {
   if (locations.length === 0 && !items.some(hasStockFields)) return;
   throw usageFailure(
     "--log course does not support products, uses or locations, and the market file has some.",
@@ -49,16 +49,19 @@ export function requireJoinFlags(flags: FlagsOf<"up">): void {
 }
 
 /** The files of `--tls-cert` and `--tls-key`, if they are given. Throws `CommandFailure` if they cannot be used. */
-export async function certificatesOf(flags: FlagsOf<"up">): Promise<CertificateFiles | undefined> {
+export async function openCertificateFiles(flags: FlagsOf<"up">): Promise<CertificateFiles | undefined> {
   const { "tls-cert": cert, "tls-key": key } = flags;
   if (cert !== undefined && key !== undefined) return await CertificateFiles.open({ cert, key });
   if (cert === undefined && key === undefined) return undefined;
-  throw usageFailure("--tls-cert and --tls-key need each other.", "If one file has both, name it twice.");
+  throw usageFailure(
+    "--tls-cert and --tls-key must be given together.",
+    "If one file contains the certificate and the key, give it for both flags.",
+  );
 }
 
-const closedTexts: Readonly<Record<string, string>> = {
-  shop: "shop: strangers may only read items; everything else takes a key or a buyer's token",
-  private: "private: every call but /livez and /readyz takes a key or a buyer's token",
+const restrictedAccessTexts: Readonly<Record<string, string>> = {
+  shop: "shop: strangers may only read items; everything else requires a key or a buyer's token",
+  private: "private: every call but /livez and /readyz requires a key or a buyer's token",
 };
 
 /** Describes in one line who may buy and who may make changes. `kind` is the current access mode, if a front-end has reported it. */
@@ -69,13 +72,13 @@ export function accessText(
   guardsSells: boolean,
 ): string {
   if (kind === undefined) return "not known until a front-end runs; see `status`";
-  if (kind !== "open") return closedTexts[kind] ?? kind;
+  if (kind !== "open") return restrictedAccessTexts[kind] ?? kind;
   const sells = sides.includes("sell");
   const anyone = `open: anyone who reaches the port may buy${sells && !guardsSells ? " and sell" : ""}`;
   if (token === undefined) return `${anyone}, change items, and cancel and list orders`;
   const earlier = earlierTokenHash === undefined ? "" : "the earlier BAZAAR_TOKEN or ";
   const needed = tokenFile === undefined ? "BAZAAR_TOKEN" : `${earlier}the token in ${tokenFile}`;
-  return `${anyone}; to ${sells && guardsSells ? "sell, " : ""}change items, or cancel or list orders takes ${needed}`;
+  return `${anyone}; to ${sells && guardsSells ? "sell, " : ""}change items, or cancel or list orders requires ${needed}`;
 }
 
 /** Throws `CommandFailure` if `--no-token` or `--guard-sells` contradicts the market's token. */
@@ -101,7 +104,7 @@ export function requireTokenFlags(
 }
 
 /** A warning if there is a token, but orders of type `sell` do not require it. */
-export function openSellsWarning(
+export function unprotectedSellsWarning(
   { sides }: MarketDefinition,
   guardsSells: boolean,
   hasToken: boolean,
@@ -111,19 +114,19 @@ export function openSellsWarning(
 }
 
 /** `--allow-origin`: throws `CommandFailure` for a text that is neither `*` nor an origin as browsers send it. */
-export function requireOrigins(given: readonly string[]): void {
+export function requireValidOrigins(given: readonly string[]): void {
   for (const origin of given) {
-    const meant = asBrowsersWriteIt(origin);
-    if (meant === origin) continue;
+    const normalised = normaliseOrigin(origin);
+    if (normalised === origin) continue;
     throw usageFailure(
       `--allow-origin must be an origin, such as https://shop.example or http://localhost:5173, or '*' for all, not ${quoteForMessage(origin)}.`,
-      ...(meant === undefined ? [] : [`Did you mean --allow-origin ${meant}?`]),
+      ...(normalised === undefined ? [] : [`Did you mean --allow-origin ${normalised}?`]),
     );
   }
 }
 
-/** The origin of a URL as in an `Origin` header; `undefined` if it has none. For schemes of apps `URL.origin` is "null". */
-function asBrowsersWriteIt(text: string): string | undefined {
+/** Returns a URL's origin as in an `Origin` header, or `undefined` if it has none. For custom schemes `URL.origin` is "null". */
+function normaliseOrigin(text: string): string | undefined {
   if (text === "*") return text;
   const withScheme = text.includes("://") ? text : `https://${text}`;
   // Browsers send `null` for every sandboxed page, so allowing it would allow any site.
@@ -135,14 +138,14 @@ function asBrowsersWriteIt(text: string): string | undefined {
 }
 
 /** The built-in market that a dialect was made for. */
-export function marketOf(dialect: DialectName): MarketDefinition {
+export function marketOfDialect(dialect: DialectName): MarketDefinition {
   const { market } = dialects[dialect];
   return present(builtinMarkets.get(market), market);
 }
 
 /** Throws `CommandFailure` if the market lacks the path or the types of order that the dialect's clients use. */
-export function requireServes(dialect: DialectName, market: MarketDefinition): void {
-  const expected = marketOf(dialect);
+export function requireMarketFitsDialect(dialect: DialectName, market: MarketDefinition): void {
+  const expected = marketOfDialect(dialect);
   const takesSides = expected.sides.every((side) => market.sides.includes(side));
   if (market.resource === expected.resource && takesSides) return;
   const described = ({ resource, sides }: MarketDefinition): string =>
@@ -155,7 +158,7 @@ export function requireServes(dialect: DialectName, market: MarketDefinition): v
 
 /** A warning if the market was created without any of the items that the published clients ask for. */
 export function missingItemsWarning(dialect: DialectName, market: MarketDefinition): string | undefined {
-  const known = new Set(marketOf(dialect).items.map((item) => item.name));
+  const known = new Set(marketOfDialect(dialect).items.map((item) => item.name));
   if (market.items.some((item) => known.has(item.name))) return undefined;
   const [first, second] = known;
   return (

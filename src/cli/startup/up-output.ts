@@ -6,10 +6,10 @@ import { type LogLevel, logLevels, logLine } from "../../protocol/log-record.ts"
 import { describeEvent, levelOf, type TimelineEvent } from "../../protocol/timeline.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { OutputQueue, type OutputTarget, writeStandardOutput } from "../output/output-queue.ts";
-import { SharedWarnings } from "../output/shared-warnings.ts";
+import { WarningDeduplicator } from "../output/warning-deduplicator.ts";
 
 /** On exit, `up` waits this long for its output to be read, and then drops the remaining lines. */
-const closeWithinMs = 500;
+const closeTimeoutMs = 500;
 
 /** Processes report these events only while a watcher is connected, and then many times a second. */
 const debugEvents: ReadonlySet<string> = new Set(["entries-committed", "items-invalidated"]);
@@ -36,14 +36,14 @@ function noticeOf({ process: name, event }: TimelineEvent): string | undefined {
   }
 }
 
-const ownLine = (level: LogLevel, event: string, fields: object): string =>
+const supervisorLogLine = (level: LogLevel, event: string, fields: object): string =>
   logLine({ at: Date.now(), level, process: "supervisor", event, fields });
 
 export class UpOutput implements HostOutput {
   readonly isJson: boolean;
   readonly #level: LogLevel;
   readonly #hasAccessLog: boolean;
-  readonly #warnings = new SharedWarnings();
+  readonly #warnings = new WarningDeduplicator();
   readonly #queue: OutputQueue;
 
   constructor(
@@ -57,8 +57,11 @@ export class UpOutput implements HostOutput {
       write,
       // `onOutputClosed` listens for errors on `process.stdout`.
       failed: (error) => process.stdout.emit("error", error),
-      gapLine: (count) =>
-        ownLine("warn", "lines-dropped", { count, message: "standard output did not take all lines" }),
+      formatDroppedNotice: (count) =>
+        supervisorLogLine("warn", "lines-dropped", {
+          count,
+          message: "log lines were dropped because standard output was too slow or failed",
+        }),
     });
   }
 
@@ -69,7 +72,7 @@ export class UpOutput implements HostOutput {
   /** Prints startup information to standard output: `text` for a person, or `fields` for a program. */
   announce(event: string, text: string, fields: object): void {
     if (!this.shows("info")) return;
-    if (this.isJson) this.#queue.add("event", ownLine("info", event, fields));
+    if (this.isJson) this.#queue.add("event", supervisorLogLine("info", event, fields));
     // Use the access log's queue, because two writers could interleave their lines.
     else if (this.#hasAccessLog) this.#queue.add("event", `${text}\n`);
     else process.stdout.write(`${text}\n`);
@@ -78,13 +81,13 @@ export class UpOutput implements HostOutput {
   /** Prints a message from `up` itself. In text mode it goes to standard error. */
   say(level: LogLevel, event: string, message: string): void {
     if (!this.shows(level)) return;
-    if (this.isJson) this.#queue.add("event", ownLine(level, event, { message: message.trim() }));
+    if (this.isJson) this.#queue.add("event", supervisorLogLine(level, event, { message: message.trim() }));
     else process.stderr.write(`${message}\n`);
   }
 
   /** Prints an event from any host. In JSON mode each host prints only its own events, so that a log collector gets no duplicates. */
-  event(happened: TimelineEvent, isOwn: boolean): void {
-    const { at, process: name, event } = happened;
+  event(timelineEvent: TimelineEvent, isOwn: boolean): void {
+    const { at, process: name, event } = timelineEvent;
     const { kind, ...fields } = event;
     const level = debugEvents.has(kind) ? "debug" : levelOf(event);
     if (!this.shows(level)) return;
@@ -92,8 +95,9 @@ export class UpOutput implements HostOutput {
       if (!isOwn) return;
       const described = { message: textOf(event), ...fields };
       this.#queue.add("event", logLine({ at, level, process: name, event: kind, fields: described }));
-    } else if (!this.#warnings.isRepeated(happened)) {
-      const notice = noticeOf(happened) ?? (this.shows("debug") ? `${name}: ${textOf(event)}` : undefined);
+    } else if (!this.#warnings.isRepeated(timelineEvent)) {
+      const notice =
+        noticeOf(timelineEvent) ?? (this.shows("debug") ? `${name}: ${textOf(event)}` : undefined);
       if (notice !== undefined) process.stderr.write(`${notice}\n`);
     }
   }
@@ -112,7 +116,7 @@ export class UpOutput implements HostOutput {
   }
 
   async close(): Promise<void> {
-    await within(closeWithinMs, this.written());
+    await within(closeTimeoutMs, this.written());
   }
 
   shows(level: LogLevel): boolean {

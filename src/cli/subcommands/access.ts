@@ -6,7 +6,7 @@ import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/c
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
-const meanings: Readonly<Record<AccessKind, string>> = {
+const accessDescriptions: Readonly<Record<AccessKind, string>> = {
   open: "strangers may order and hold, and the limits do not apply",
   shop: "strangers may only read items",
   private: "strangers may do nothing",
@@ -43,14 +43,14 @@ export async function run(
     ...(changes ? { method: "PATCH", body } : { method: "GET" }),
   });
   const lines = [
-    `${access.kind}: ${meanings[access.kind]}`,
+    `${access.kind}: ${accessDescriptions[access.kind]}`,
     ...limits.map(([field, flag]) => `--${flag} ${access[field] || "off"}`),
     `--sales-figures ${access.hideSalesFigures ? "hidden" : "shown"}`,
   ];
   process.stdout.write(`${flags.json ? JSON.stringify(access) : lines.join("\n")}\n`);
   if (kind !== undefined && kind !== "open" && !flags.json)
     process.stderr.write(
-      "Holds and webhooks that strangers have made remain. `bazaar webhook list` shows the webhooks.\n",
+      "Holds and webhooks that were created without a key still exist. `bazaar webhook list` shows the webhooks.\n",
     );
   return exitCodes.ok;
 }

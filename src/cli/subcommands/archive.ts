@@ -23,7 +23,7 @@ import { readOrigin } from "../restore/backup-origin.ts";
 
 const pollMs = 250;
 /** How long to wait for an existing archive problem to clear. */
-const patienceMs = 15_000;
+const problemTimeoutMs = 15_000;
 
 export async function run({ data }: FlagsOf<"archive">, [action = ""]: readonly string[]): Promise<ExitCode> {
   if (action === "copy") await copy(resolve(data));
@@ -38,13 +38,13 @@ async function copy(data: string): Promise<void> {
   await archiveProblem(data);
   await requestCopy(notes);
   process.stderr.write("taking a full copy\n");
-  for (let workingMs = performance.now(); await isCopyRequested(notes); await sleep(pollMs)) {
+  for (let lastHealthyMs = performance.now(); await isCopyRequested(notes); await sleep(pollMs)) {
     const problem = await archiveProblem(data);
-    if (problem === undefined) workingMs = performance.now();
-    else if (performance.now() - workingMs > patienceMs) {
+    if (problem === undefined) lastHealthyMs = performance.now();
+    else if (performance.now() - lastHealthyMs > problemTimeoutMs) {
       const effect = isSourceFailure(problem) ? "gets no full copy" : "is not written";
       throw new CommandFailure(exitCodes.failure, `The archive ${effect}: ${problem}`, [
-        "The market takes the copy as soon as it can. `bazaar status` shows the time of the newest.",
+        "The market takes the copy as soon as it can. `bazaar status` shows the time of the newest copy.",
       ]);
     }
   }
@@ -52,7 +52,7 @@ async function copy(data: string): Promise<void> {
 }
 
 /** Returns the archive reports of this host's replicas. */
-async function ownReports(data: string): Promise<readonly ArchiveStatus[]> {
+async function localArchiveReports(data: string): Promise<readonly ArchiveStatus[]> {
   const own = (await askStatus(data)).processes.filter(
     ({ host, life }) => host === undefined && life === "ready",
   );
@@ -62,7 +62,7 @@ async function ownReports(data: string): Promise<readonly ArchiveStatus[]> {
 
 /** Throws if no replica of this host can take a copy. */
 async function archiveProblem(data: string): Promise<string | undefined> {
-  const reports = await ownReports(data);
+  const reports = await localArchiveReports(data);
   if (reports.length > 0) return reports.find(({ problem }) => problem !== undefined)?.problem;
   throw new CommandFailure(
     exitCodes.failure,
@@ -84,7 +84,7 @@ async function acknowledge(data: string): Promise<void> {
 
 /** Returns a description of each loss. */
 async function acknowledgeReportedLosses(data: string): Promise<ReadonlySet<string>> {
-  const reports = await ownReports(data).catch((error: unknown) => {
+  const reports = await localArchiveReports(data).catch((error: unknown) => {
     if (!(error instanceof NotRunning)) throw error;
     process.stderr.write("Gaps and damaged files can be acknowledged only while the market runs.\n");
     return [];

@@ -7,14 +7,14 @@ import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line
 import { seededRandom } from "../../lib/random.ts";
 import {
   allReplicaFiles,
-  filesOf,
-  keepsOwnLog,
   type ReplicaFiles,
-  runningReplica,
+  replicaFilesOf,
+  runningReplicaStatus,
+  usesEmbeddedLog,
 } from "../../processes/inspection/replica-files.ts";
 import { type ReplicaLog, replicaLogs } from "../../processes/inspection/replica-logs.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
-import { holdsCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { containsCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { readHighestPosition } from "../../processes/supervisor/data-directory/highest-position.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { backUpFiles } from "../../storage/backup/back-up-files.ts";
@@ -25,11 +25,11 @@ import { namedSource, sourcesOf } from "../../storage/backup/sources.ts";
 import { takeBackup } from "../../storage/backup/take-backup.ts";
 import { lacksSpace } from "../../storage/sqlite/file/file-failure.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { killedCode, onStopSignals } from "../output/stop-signals.ts";
+import { forcedStopExitCode, onStopSignals } from "../output/stop-signals.ts";
 import { readOrigin } from "../restore/backup-origin.ts";
 
 /** Lowers this process's priority, so that the backup does not slow down orders. */
-function yieldToOrders(): void {
+function lowerProcessPriority(): void {
   try {
     setPriority(constants.priority.PRIORITY_LOW);
   } catch {
@@ -37,14 +37,14 @@ function yieldToOrders(): void {
   }
 }
 
-function describe({ orders, position }: Contents, bytes: number): string {
+function describeBackup({ orders, position }: Contents, bytes: number): string {
   return `${orders} orders, as of position ${position}, in ${(bytes / 1e6).toFixed(1)} MB`;
 }
 
-/** The files of the named replica, unless it runs and can be copied as usual. */
+/** Returns the named replica's files, or `undefined` if it is running and can serve a live backup. */
 async function stoppedReplica(data: string, name: string): Promise<ReplicaFiles | undefined> {
-  const running = await runningReplica(data, name);
-  return running === undefined || running.silent || running.diskFull ? filesOf(data, name) : undefined;
+  const running = await runningReplicaStatus(data, name);
+  return running === undefined || running.silent || running.diskFull ? replicaFilesOf(data, name) : undefined;
 }
 
 /**
@@ -52,13 +52,13 @@ async function stoppedReplica(data: string, name: string): Promise<ReplicaFiles 
  * newest log.
  */
 async function replicaOnFullDisk(data: string, from: string | undefined): Promise<ReplicaLog | undefined> {
-  if (!keepsOwnLog(data)) return undefined;
-  const isMeant = ({ directory }: ReplicaFiles): boolean =>
+  if (!usesEmbeddedLog(data)) return undefined;
+  const isCandidate = ({ directory }: ReplicaFiles): boolean =>
     existsSync(directory) && (from === undefined || basename(directory) === from);
-  for (const { directory } of allReplicaFiles(data).filter(isMeant))
-    if (!lacksSpace(directory) && !(await runningReplica(data, basename(directory)))?.diskFull)
+  for (const { directory } of allReplicaFiles(data).filter(isCandidate))
+    if (!lacksSpace(directory) && !(await runningReplicaStatus(data, basename(directory)))?.diskFull)
       return undefined;
-  return (await replicaLogs(data)).find(isMeant);
+  return (await replicaLogs(data)).find(isCandidate);
 }
 
 /** Throws `NotRunning` if the market is stopped. The message explains how to back up a stopped replica. */
@@ -66,7 +66,7 @@ async function requireRunning(data: string): Promise<void> {
   try {
     await askStatus(data);
   } catch (error) {
-    if (!(error instanceof NotRunning) || !holdsCluster(resolve(data))) throw error;
+    if (!(error instanceof NotRunning) || !containsCluster(resolve(data))) throw error;
     throw new CommandFailure(exitCodes.unreachable, error.message, [
       "Start it, or copy the database of one stopped replica with --from NAME.",
     ]);
@@ -83,14 +83,14 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
   const files = from === undefined ? undefined : await stoppedReplica(data, from);
   const highest = readHighestPosition(resolve(data));
   const origin = readOrigin(resolve(data));
-  yieldToOrders();
+  lowerProcessPriority();
   const stopped = new AbortController();
   const stop = (): void =>
     stopped.abort(
       new CommandFailure(exitCodes.failure, "The backup was stopped, and the incomplete file was removed."),
     );
   const output = file === "-" ? openStandardOutput() : await openFileOutput(file, force);
-  onStopSignals({ stop, kill: () => process.exit(killedCode) });
+  onStopSignals({ stop, kill: () => process.exit(forcedStopExitCode) });
   const take = (): Promise<Contents> => {
     if (onFullDisk !== undefined) {
       process.stderr.write(
@@ -114,7 +114,7 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
   try {
     const contents = await take();
     const bytes = await output.finish();
-    process.stderr.write(`${file === "-" ? "written" : file}: ${describe(contents, bytes)}\n`);
+    process.stderr.write(`${file === "-" ? "written" : file}: ${describeBackup(contents, bytes)}\n`);
     if ((from ?? onFullDisk) !== undefined && contents.position < highest) {
       process.stderr.write(
         `Warning: the market had reached position ${highest}, so the newest orders may be missing. Prefer a replica with a higher position, if there is one.\n`,

@@ -6,10 +6,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import {
   compareStates,
-  outvoted,
+  minorityReplicas,
+  type ReplicaHash,
+  replicaHashesOf,
   type StateComparison,
-  type StateSighting,
-  sightingsOf,
 } from "../../processes/replica/state-comparison.ts";
 import type { NamedDigest } from "../../processes/supervisor/control/control.ts";
 import { ask, askStatus } from "../../processes/supervisor/control/control-client.ts";
@@ -17,24 +17,24 @@ import type { ClusterStatus } from "../../protocol/process.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { repairAdvice } from "../diagnosis/repair-advice.ts";
 
-const commonWithinMs = 5_000;
+const commonPositionTimeoutMs = 5_000;
 const pollMs = 50;
 
 type Row = ClusterStatus["processes"][number];
 
-interface Observed {
+interface CollectedHashes {
   readonly cluster: ClusterStatus;
   readonly live: readonly string[];
   readonly down: readonly string[];
-  readonly sightings: readonly StateSighting[];
+  readonly sightings: readonly ReplicaHash[];
   readonly comparison: StateComparison;
 }
 
-/** Collect hashes until those of all live replicas at one position are known, or until `commonWithinMs` is over. */
-async function observe(data: string, known: readonly StateSighting[]): Promise<Observed> {
-  const until = performance.now() + commonWithinMs;
-  const sightings = new Map<string, StateSighting>();
-  const add = (sighting: StateSighting): unknown =>
+/** Collect hashes until those of all live replicas at one position are known, or until `commonPositionTimeoutMs` is over. */
+async function collectHashes(data: string, known: readonly ReplicaHash[]): Promise<CollectedHashes> {
+  const until = performance.now() + commonPositionTimeoutMs;
+  const sightings = new Map<string, ReplicaHash>();
+  const add = (sighting: ReplicaHash): unknown =>
     sightings.set(`${sighting.name} ${sighting.position} ${sighting.hash}`, sighting);
   known.forEach(add);
   for (;;) {
@@ -45,7 +45,7 @@ async function observe(data: string, known: readonly StateSighting[]): Promise<O
     const down = replicas
       .filter((row) => !isLive(row))
       .map(({ name, up, life }) => `${name} is ${up ? "recovering" : life}`);
-    for (const row of replicas) if (isLive(row)) sightingsOf(row).forEach(add);
+    for (const row of replicas) if (isLive(row)) replicaHashesOf(row).forEach(add);
     const seen = [...sightings.values()];
     const comparison = compareStates(live, seen);
     if (live.length === 0 || comparison.kind !== "no-common-position" || performance.now() > until) {
@@ -64,14 +64,14 @@ interface DigestFindings {
   /** Replicas that returned no digest, each with the reason. */
   readonly missing: readonly string[];
   /** The recomputed hashes, for a comparison between replicas. */
-  readonly sightings: readonly StateSighting[];
+  readonly sightings: readonly ReplicaHash[];
 }
 
-function judgeDigests(digests: readonly NamedDigest[]): DigestFindings {
+function evaluateDigests(digests: readonly NamedDigest[]): DigestFindings {
   const problems: string[] = [];
   const wrong: string[] = [];
   const missing: string[] = [];
-  const sightings: StateSighting[] = [];
+  const sightings: ReplicaHash[] = [];
   for (const { name, digest } of digests) {
     if (digest === undefined || "error" in digest) {
       missing.push(`${name}: ${digest?.error ?? "it is not ready or did not respond"}`);
@@ -94,10 +94,10 @@ async function recomputeDigests(data: string): Promise<DigestFindings> {
   const reply = await ask(data, { verb: "digests" });
   if (reply.kind !== "digests")
     throw new CommandFailure(exitCodes.failure, "The supervisor did not return any digests.");
-  return judgeDigests(reply.digests);
+  return evaluateDigests(reply.digests);
 }
 
-function describe({ comparison, live, down }: Observed, deep: DigestFindings | undefined): string {
+function formatResult({ comparison, live, down }: CollectedHashes, deep: DigestFindings | undefined): string {
   const lines = [...down.map((what) => `not compared: ${what}`)];
   const others = new Set(down.map((what) => what.split(" ")[0]));
   const missing = (deep?.missing ?? []).filter((what) => !others.has(what.split(":")[0]));
@@ -106,7 +106,7 @@ function describe({ comparison, live, down }: Observed, deep: DigestFindings | u
   if (comparison.kind === "different") {
     lines.push(`DIFFERENT at position ${comparison.position}:`);
     lines.push(...comparison.hashes.map(({ name, hash }) => `  ${name} ${hash}`));
-  } else if (isAlone({ live, down })) {
+  } else if (isOnlyOneReplicaUp({ live, down })) {
     lines.push(`nothing to compare: only ${live.join()} is up`);
   } else if (comparison.kind === "equal") {
     const what = deep?.problems.length ? "the hashes in memory are equal" : "equal";
@@ -122,18 +122,21 @@ function describe({ comparison, live, down }: Observed, deep: DigestFindings | u
 }
 
 /** Replicas whose databases are wrong: internally inconsistent, or different from those of a majority. */
-function distrusted({ comparison }: Pick<Observed, "comparison">, deep: DigestFindings): readonly string[] {
-  const others = comparison.kind === "different" ? outvoted(comparison.hashes) : [];
+function damagedReplicas(
+  { comparison }: Pick<CollectedHashes, "comparison">,
+  deep: DigestFindings,
+): readonly string[] {
+  const others = comparison.kind === "different" ? minorityReplicas(comparison.hashes) : [];
   return [...new Set([...deep.wrong, ...others])].sort();
 }
 
 /** Whether only one of several replicas is up, so that there is nothing to compare. */
-function isAlone({ live, down }: Pick<Observed, "live" | "down">): boolean {
+function isOnlyOneReplicaUp({ live, down }: Pick<CollectedHashes, "live" | "down">): boolean {
   return live.length === 1 && down.length > 0;
 }
 
-/** A replica that meets a damaged page exits instead of returning a digest. */
-function endedMeanwhile(
+/** A replica that reads a damaged database page exits instead of returning a digest. */
+function replicasExitedDuringCheck(
   before: ClusterStatus,
   after: ClusterStatus,
   deep: DigestFindings,
@@ -146,11 +149,12 @@ function endedMeanwhile(
     .map(({ name }) => name);
 }
 
-function exitCodeOf(observed: Observed, deep: DigestFindings | undefined): ExitCode {
+function exitCodeOf(observed: CollectedHashes, deep: DigestFindings | undefined): ExitCode {
   if (observed.comparison.kind === "different" || (deep !== undefined && deep.problems.length > 0)) {
     return exitCodes.verification;
   }
-  if (observed.comparison.kind === "no-common-position" || isAlone(observed)) return exitCodes.unreachable;
+  if (observed.comparison.kind === "no-common-position" || isOnlyOneReplicaUp(observed))
+    return exitCodes.unreachable;
   // A live replica whose digest could not be recomputed was not checked. Replicas that are down were listed as such.
   return deep !== undefined && deep.sightings.length < observed.live.length
     ? exitCodes.unreachable
@@ -160,19 +164,19 @@ function exitCodeOf(observed: Observed, deep: DigestFindings | undefined): ExitC
 export async function run(flags: FlagsOf<"check">): Promise<ExitCode> {
   const before = await askStatus(flags.data);
   const deep = flags.deep ? await recomputeDigests(flags.data) : undefined;
-  const observed = await observe(flags.data, deep?.sightings ?? []);
+  const observed = await collectHashes(flags.data, deep?.sightings ?? []);
   if (observed.live.length === 0) {
     throw new CommandFailure(
       exitCodes.unreachable,
       `No order replica can be compared: ${observed.down.join(", ")}.`,
-      ["`bazaar status` says why."],
+      ["Run `bazaar status` to see why."],
     );
   }
-  const ended = deep === undefined ? [] : endedMeanwhile(before, observed.cluster, deep);
+  const ended = deep === undefined ? [] : replicasExitedDuringCheck(before, observed.cluster, deep);
   const code = exitCodeOf(observed, deep) || (ended.length > 0 ? exitCodes.unreachable : exitCodes.ok);
   if (flags.json) {
     const { live, down, comparison } = observed;
-    const details = deep && { deep: { ...deep, distrusted: distrusted(observed, deep) } };
+    const details = deep && { deep: { ...deep, distrusted: damagedReplicas(observed, deep) } };
     const result = { ok: code === exitCodes.ok, live, down, comparison, ...details };
     process.stdout.write(`${JSON.stringify(result, undefined, 2)}\n`);
   } else {
@@ -181,9 +185,9 @@ export async function run(flags: FlagsOf<"check">): Promise<ExitCode> {
         (name) =>
           `${name} exited while it read its database, which may be damaged; see its log, and check again`,
       ),
-      ...(await repairAdvice(flags.data, observed.cluster, deep ? distrusted(observed, deep) : [])),
+      ...(await repairAdvice(flags.data, observed.cluster, deep ? damagedReplicas(observed, deep) : [])),
     ];
-    process.stdout.write(describe(observed, deep) + advice.map((line) => `${line}\n`).join(""));
+    process.stdout.write(formatResult(observed, deep) + advice.map((line) => `${line}\n`).join(""));
   }
   return code;
 }

@@ -5,7 +5,7 @@ import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line
 import { type SettingInForce, secretPlaceholder } from "../../lib/command-line/setting.ts";
 import { readTextFile } from "../../lib/files/text-file.ts";
 import { askStatus } from "../../processes/supervisor/control/control-client.ts";
-import { rememberedToken } from "../../processes/supervisor/data-directory/access-token.ts";
+import { storedTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
 import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { readCluster, readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
@@ -13,25 +13,25 @@ import { accessStatus } from "../../ui/model/access-status.ts";
 import { specOf } from "../arguments/parse.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
-import { withStandalone } from "../startup/standalone-flags.ts";
-import { certificatesOf } from "../startup/up-options.ts";
-import { shapeOf } from "./up.ts";
+import { applyStandaloneFlags } from "../startup/standalone-flags.ts";
+import { openCertificateFiles } from "../startup/up-options.ts";
+import { runSettingsOf } from "./up.ts";
 
 type Flags = FlagsOf<"up"> & FlagsOf<"config">;
 
-interface Shown extends SettingInForce {
+interface DisplayedSetting extends SettingInForce {
   /** The configured value, if a value stored in the data directory overrides it. */
   readonly overridden?: Pick<SettingInForce, "value" | "source" | "origin">;
 }
 
-interface Running {
+interface RunningConfig {
   readonly settings: readonly SettingInForce[];
   /** The market's access mode, or `undefined` if no front-end reports it. */
   readonly access: string | undefined;
 }
 
 /** Queries the market that runs in the directory. Returns `undefined` if none is running. */
-async function runningIn(directory: string): Promise<Running | undefined> {
+async function readRunningConfig(directory: string): Promise<RunningConfig | undefined> {
   const status = await askStatus(directory).catch((error: Error) => {
     if (error.name !== "NotRunning") throw error;
   });
@@ -48,9 +48,9 @@ async function runningIn(directory: string): Promise<Running | undefined> {
 }
 
 /** Validates the flags as `up` would, except for the checks that need a port or an engine. */
-async function requireUsable(flags: Flags, directory: string): Promise<void> {
-  shapeOf(flags);
-  (await certificatesOf(flags))?.close();
+async function validateUpFlags(flags: Flags, directory: string): Promise<void> {
+  runSettingsOf(flags);
+  (await openCertificateFiles(flags))?.close();
   readCluster(directory, {
     isStandalone: flags.standalone,
     engine: (flags.join ?? flags.log).engine,
@@ -60,16 +60,16 @@ async function requireUsable(flags: Flags, directory: string): Promise<void> {
 }
 
 /** Substitutes the values stored in the data directory for defaults, and for configured values that have no effect. */
-function withStored(
+function withStoredValues(
   settings: readonly SettingInForce[],
   directory: string,
-  running?: Running,
-): readonly Shown[] {
+  running?: RunningConfig,
+): readonly DisplayedSetting[] {
   const cluster = readClusterFile(directory);
   if (cluster?.kind !== "valid") return settings;
   const { file } = cluster;
   const forgetsToken = settings.some(({ name, value }) => name === "no-token" && value === true);
-  const hasToken = !forgetsToken && rememberedToken(directory) !== undefined;
+  const hasToken = !forgetsToken && storedTokenHash(directory) !== undefined;
   const stored: Readonly<Record<string, { value: string | undefined; wins?: boolean }>> = {
     market: { value: file.market.name },
     orders: { value: `${replicasOf(file).length}`, wins: true },
@@ -81,7 +81,7 @@ function withStored(
     BAZAAR_TOKEN: { value: hasToken ? secretPlaceholder : undefined },
     BAZAAR_SECRET: { value: existsSync(join(directory, "secret")) ? secretPlaceholder : undefined },
   };
-  return settings.map((setting): Shown => {
+  return settings.map((setting): DisplayedSetting => {
     const { name, ...given } = setting;
     const { value, wins } = stored[name] ?? {};
     if (value === undefined) return setting;
@@ -90,7 +90,7 @@ function withStored(
   });
 }
 
-function sourceText({ name, value, source, origin, overridden }: Shown): string {
+function sourceText({ name, value, source, origin, overridden }: DisplayedSetting): string {
   if (overridden !== undefined)
     return `stored with the data, instead of ${overridden.value} from ${overridden.origin}`;
   if (source === "stored") return "stored with the data";
@@ -103,7 +103,7 @@ function sourceText({ name, value, source, origin, overridden }: Shown): string 
 /** The maximum width of the value column. A longer value shifts only the rest of its own row. */
 const valueWidthMax = 40;
 
-function table(settings: readonly Shown[]): string {
+function table(settings: readonly DisplayedSetting[]): string {
   const rows = settings.map((setting) => {
     const value = [setting.value ?? []].flat().join(", ") || "-";
     return { name: setting.name, value: /\p{Cc}/u.test(value) ? JSON.stringify(value) : value, setting };
@@ -123,19 +123,19 @@ export async function run(
   _: readonly string[],
   givenSettings: readonly SettingInForce[],
 ): Promise<ExitCode> {
-  const { flags, settings: own } = withStandalone(given, givenSettings);
+  const { flags, settings: own } = applyStandaloneFlags(given, givenSettings);
   const directory = resolve(flags.data);
-  const triesFlags = own.some(
+  const hasUpFlags = own.some(
     ({ name, source }) => source === "flag" && name !== "data" && name !== "config",
   );
-  const running = flags.next || triesFlags ? undefined : await runningIn(directory);
-  const settings = withStored(running?.settings ?? own, directory, running);
+  const running = flags.next || hasUpFlags ? undefined : await readRunningConfig(directory);
+  const settings = withStoredValues(running?.settings ?? own, directory, running);
   const heading = running ? "The running market has these settings." : "`up` would use these settings.";
   process.stdout.write(
     flags.json
       ? `${JSON.stringify({ running: running !== undefined, settings: Object.fromEntries(settings.map(({ name, ...rest }) => [name, rest])) })}\n`
       : `${heading}\n\n${table(settings)}`,
   );
-  if (running === undefined) await requireUsable(flags, directory);
+  if (running === undefined) await validateUpFlags(flags, directory);
   return exitCodes.ok;
 }

@@ -12,13 +12,17 @@ import { systemCode } from "../../lib/failure.ts";
 import { listen, portOf } from "../../lib/net/server-socket.ts";
 import { shellWord } from "../../lib/shell-word.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
-import { connectionMessage, servesMessage } from "../../processes/console/console-port.ts";
+import { connectionMessage, readyMessage } from "../../processes/console/console-port.ts";
 import { createConsoleServer, type LabRequest } from "../../processes/console/console-server.ts";
 import { type EventReader, LiveMarket } from "../../processes/console/live-market.ts";
 import { traceOrder } from "../../processes/console/order-trace.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
 import type { MarketRequest } from "../../processes/supervisor/control/running-market.ts";
-import { operatorOf, tokenOf, urlOfRunning } from "../../processes/supervisor/control/running-market.ts";
+import {
+  createOperatorClient,
+  operatorToken,
+  runningMarketUrl,
+} from "../../processes/supervisor/control/running-market.ts";
 import { readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
@@ -29,17 +33,17 @@ import { EventSorter, EventSummary, progressOf } from "../output/event-summary.t
 import { eventParts } from "../output/event-text.ts";
 import { onStopSignals } from "../output/stop-signals.ts";
 import { loadLab } from "../programs/load-lab.ts";
-import { consoleTokenVariable } from "../startup/console-address.ts";
+import { consoleTokenVariable } from "../startup/open-console.ts";
 
 const host = "127.0.0.1";
 /** A console process started by `up` exits after this long without a viewer. */
-const idleMs = 60_000;
+const idleTimeoutMs = 60_000;
 const idlePollMs = 5_000;
 /** The timeout for `/metrics`. A paused front-end accepts requests but never answers them. */
-const metricsMs = 1_000;
+const metricsTimeoutMs = 1_000;
 
 /** Describes events as `watch` does. */
-function readEvents(cluster: ClusterStatus | undefined): EventReader {
+function createEventReader(cluster: ClusterStatus | undefined): EventReader {
   const sorter = new EventSorter();
   const summary = new EventSummary(progressOf(cluster));
   return {
@@ -49,8 +53,8 @@ function readEvents(cluster: ClusterStatus | undefined): EventReader {
 }
 
 /** How to type a command for this market, with `VERB` for the subcommand. */
-function commandFor(data: string): string {
-  // Under `npm start`, the reader has a checkout, and types commands as its documents show them.
+function commandTemplate(data: string): string {
+  // Under `npm start`, the user has a checkout, so commands are shown as in the documentation.
   const script = process.env.npm_lifecycle_event === "start" ? "bazaar" : process.env.npm_lifecycle_event;
   const command = invocationOf("VERB", { npm_lifecycle_event: script });
   return data === "data" ? command : `${command} --data ${data}`;
@@ -60,11 +64,12 @@ function commandFor(data: string): string {
  * Sends requests to the market that runs now, which may have another address after a restart. The file is read each time,
  * because asking the supervisor would delay every request.
  */
-function currentOperator(data: string): MarketRequest {
+function currentMarketClient(data: string): MarketRequest {
   let known: { readonly run: string; readonly send: MarketRequest } | undefined;
   return async (path, init) => {
     const run = readSupervisorFile(resolve(data))?.run;
-    if (run === undefined || known?.run !== run) known = { run: run ?? "", send: await operatorOf(data) };
+    if (run === undefined || known?.run !== run)
+      known = { run: run ?? "", send: await createOperatorClient(data) };
     return await known.send(path, init);
   };
 }
@@ -82,15 +87,15 @@ async function serveSupervisor(server: Server, live: LiveMarket): Promise<void> 
   process.once("disconnect", () => end());
   setInterval(() => {
     if (live.isWatched) usedAt = performance.now();
-    else if (performance.now() - usedAt > idleMs) end();
+    else if (performance.now() - usedAt > idleTimeoutMs) end();
   }, idlePollMs);
-  process.send?.(servesMessage);
+  process.send?.(readyMessage);
   await promise;
 }
 
 async function attachLab(data: string, resource: string, live: LiveMarket): Promise<LabRequest> {
   const { openLab } = await (await loadLab()).loadConsole();
-  let url = await urlOfRunning(data);
+  let url = await runningMarketUrl(data);
   const lab = openLab(resolve(data), {
     // After a restart, the market has another token, and may have another address.
     get url() {
@@ -98,7 +103,7 @@ async function attachLab(data: string, resource: string, live: LiveMarket): Prom
       return url;
     },
     get token() {
-      return tokenOf(data);
+      return operatorToken(data);
     },
     resource,
     publish: (frame) => live.publish(frame),
@@ -112,7 +117,7 @@ interface FoundMarket {
   readonly name: string;
   readonly resource: string;
   readonly decimals: number;
-  readonly runs: boolean;
+  readonly isRunning: boolean;
 }
 
 /** Finds a running market, or a stopped one whose history the page can replay. Throws `NotRunning` if the directory has no market. */
@@ -121,11 +126,11 @@ async function findMarket(directory: string): Promise<FoundMarket> {
   const decimals = cluster?.kind === "valid" ? marketDecimals(cluster.file.market) : 2;
   try {
     const { market: name, resource } = await askStatus(directory);
-    return { name, resource, decimals, runs: true };
+    return { name, resource, decimals, isRunning: true };
   } catch (error) {
     if (!(error instanceof NotRunning) || cluster?.kind !== "valid") throw error;
     const { name, resource } = cluster.file.market;
-    return { name, resource, decimals, runs: false };
+    return { name, resource, decimals, isRunning: false };
   }
 }
 
@@ -140,9 +145,9 @@ function hideExperimentalWarnings(): void {
 export async function run(flags: FlagsOf<"console">): Promise<ExitCode> {
   const { data, port } = flags;
   const directory = resolve(data);
-  const { name, resource, decimals, runs } = await findMarket(directory);
-  const market = currentOperator(data);
-  const rights = { control: runs && flags.control, lab: runs && flags.lab };
+  const { name, resource, decimals, isRunning } = await findMarket(directory);
+  const market = currentMarketClient(data);
+  const rights = { control: isRunning && flags.control, lab: isRunning && flags.lab };
   const inside = relative(process.cwd(), directory);
   const shownData = shellWord(inside === "" || inside.startsWith("..") ? directory : inside);
   const live = new LiveMarket({
@@ -154,12 +159,13 @@ export async function run(flags: FlagsOf<"console">): Promise<ExitCode> {
       resource,
       rights,
       topics,
-      command: commandFor(shownData),
+      command: commandTemplate(shownData),
       data: shownData,
       decimals,
     },
-    readEvents,
-    metrics: async () => await (await market("metrics", { signal: AbortSignal.timeout(metricsMs) })).text(),
+    readEvents: createEventReader,
+    metrics: async () =>
+      await (await market("metrics", { signal: AbortSignal.timeout(metricsTimeoutMs) })).text(),
   });
   const lab = rights.lab ? await attachLab(data, resource, live) : undefined;
   const token = process.env[consoleTokenVariable] || randomBytes(16).toString("base64url");

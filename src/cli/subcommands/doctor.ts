@@ -4,45 +4,45 @@ import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { ask, askStatus } from "../../processes/supervisor/control/control-client.ts";
-import { messageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 import { fileSystemProblem } from "../../processes/supervisor/data-directory/file-system.ts";
-import { asInvoked } from "../arguments/invocation.ts";
+import { rewriteCommandHints } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { diagnose, type Facts, type Report } from "../diagnosis/doctor-checks.ts";
+import { type DoctorFacts, type DoctorReport, diagnose } from "../diagnosis/doctor-checks.ts";
 import { shopPaths } from "../new-shop/shop-files.ts";
 
 /** A paused front-end accepts the connection, and never answers. */
-const replyWithinMs = 10_000;
+const replyTimeoutMs = 10_000;
 
 /** Returns the `data` of an API reply, or an error message. */
-async function read<Data>(data: string, path: string): Promise<Data | string> {
+async function fetchData<Data>(data: string, path: string): Promise<Data | string> {
   try {
-    const response = await requestAsOperator(data, path, { signal: AbortSignal.timeout(replyWithinMs) });
+    const response = await requestAsOperator(data, path, { signal: AbortSignal.timeout(replyTimeoutMs) });
     return response.ok
       ? ((await response.json()) as { readonly data: Data }).data
-      : await messageOf(response);
+      : await errorMessageOf(response);
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
 }
 
 /** Archives in other places are not examined, because a network mount may hang. */
-async function isArchiveBeside(data: string, { processes }: Facts["cluster"]): Promise<boolean> {
+async function isArchiveBeside(data: string, { processes }: DoctorFacts["cluster"]): Promise<boolean> {
   const beside = resolve(data, "..", shopPaths.archive);
   if (!processes.some(({ archive }) => archive?.location === beside && archive.problem === undefined))
     return false;
   return (await stat(beside).catch(() => undefined))?.dev === (await stat(data)).dev;
 }
 
-async function gather(data: string): Promise<Facts> {
+async function gatherFacts(data: string): Promise<DoctorFacts> {
   const cluster = await askStatus(data);
   const [metrics, keys, webhooks, access, retiredItems, saleWarnings] = await Promise.all([
     ask(data, { verb: "metrics" }),
-    read<Facts["keys"]>(data, "-/keys"),
-    read<Facts["webhooks"]>(data, "webhooks"),
-    read<Facts["access"]>(data, "-/access"),
-    read<Facts["retiredItems"]>(data, "-/items?retired=true&limit=1000"),
-    read<Facts["saleWarnings"]>(data, "-/sale-warnings"),
+    fetchData<DoctorFacts["keys"]>(data, "-/keys"),
+    fetchData<DoctorFacts["webhooks"]>(data, "webhooks"),
+    fetchData<DoctorFacts["access"]>(data, "-/access"),
+    fetchData<DoctorFacts["retiredItems"]>(data, "-/items?retired=true&limit=1000"),
+    fetchData<DoctorFacts["saleWarnings"]>(data, "-/sale-warnings"),
   ]);
   return {
     ...{ cluster, keys, webhooks, access, retiredItems, saleWarnings },
@@ -52,7 +52,7 @@ async function gather(data: string): Promise<Facts> {
   };
 }
 
-function reportText({ findings, unchecked, passed }: Report): string {
+function reportText({ findings, unchecked, passed }: DoctorReport): string {
   const entries: readonly (readonly (string | undefined)[])[] = [
     ...findings.map(({ severity, topic, title, meaning, advice }) => [
       severity,
@@ -70,11 +70,11 @@ function reportText({ findings, unchecked, passed }: Report): string {
       .map((line, i) => `${(i === 0 ? label : "").padEnd(10)}${line.replaceAll(/\p{Cc}/gu, " ")}\n`)
       .join(""),
   );
-  return asInvoked(paragraphs.join("\n"), process.env);
+  return rewriteCommandHints(paragraphs.join("\n"), process.env);
 }
 
 export async function run({ data, json }: FlagsOf<"doctor">): Promise<ExitCode> {
-  const report = diagnose(await gather(data));
+  const report = diagnose(await gatherFacts(data));
   process.stdout.write(json ? `${JSON.stringify(report, undefined, 2)}\n` : reportText(report));
   if (report.findings.some(({ severity }) => severity !== "notice")) return exitCodes.verification;
   return report.unchecked.length > 0 ? exitCodes.failure : exitCodes.ok;

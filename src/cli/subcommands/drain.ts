@@ -7,13 +7,13 @@ import type { ControlReply, ControlRequest } from "../../processes/supervisor/co
 import { askSupervisor } from "../../processes/supervisor/control/control-client.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { pendingDrain } from "../diagnosis/drain-progress.ts";
+import { drainBlockers } from "../diagnosis/drain-progress.ts";
 
 /** This timeout is shorter than for other subcommands, because a service manager allows only a limited time for stopping. */
-const replyWithinMs = 5_000;
+const replyTimeoutMs = 5_000;
 const pollEveryMs = 200;
 
-function leadership({ leader, processes }: ClusterStatus): string {
+function leaderText({ leader, processes }: ClusterStatus): string {
   const row = processes.find(({ name }) => name === leader);
   if (row === undefined) return "the market has no leader";
   if (row.host === undefined) return `${leader} still leads, because no other host can`;
@@ -22,14 +22,12 @@ function leadership({ leader, processes }: ClusterStatus): string {
 
 export async function run({ data, undo, grace, timeout }: FlagsOf<"drain">): Promise<ExitCode> {
   const ask = (request: ControlRequest): Promise<ControlReply> =>
-    askSupervisor(resolve(data), request, replyWithinMs);
+    askSupervisor(resolve(data), request, replyTimeoutMs);
   const reply = await ask({ verb: "drain", on: !undo });
   if (reply.kind !== "done")
-    throw new CommandFailure(
-      exitCodes.failure,
-      "The supervisor is of an older version, which cannot drain.",
-      ["Take the host out of the load balancer yourself, and run `bazaar down`."],
-    );
+    throw new CommandFailure(exitCodes.failure, "The supervisor runs an older version, which cannot drain.", [
+      "Take the host out of the load balancer yourself, and run `bazaar down`.",
+    ]);
   process.stderr.write(`${reply.message}\n`);
   if (undo) return exitCodes.ok;
 
@@ -38,24 +36,24 @@ export async function run({ data, undo, grace, timeout }: FlagsOf<"drain">): Pro
     if (found.kind === "status" && found.cluster.drain !== undefined) return found.cluster;
     throw new CommandFailure(
       exitCodes.failure,
-      "The draining was ended, by `bazaar drain --undo` or a restart.",
+      "Draining was cancelled by `bazaar drain --undo` or by a restart.",
     );
   };
   const cluster = await poll(
     { withinMs: (grace + timeout) * 1_000, everyMs: pollEveryMs },
     status,
-    (seen) => (seen.drain?.forMs ?? 0) >= grace * 1_000 && pendingDrain(seen).length === 0,
+    (seen) => (seen.drain?.forMs ?? 0) >= grace * 1_000 && drainBlockers(seen).length === 0,
   );
-  const pending = pendingDrain(cluster);
+  const pending = drainBlockers(cluster);
   if (pending.length > 0)
     throw new CommandFailure(
       exitCodes.failure,
       `Not drained after ${grace + timeout} s: ${pending.join("; ")}.`,
       [
-        "The host goes on draining. Run `bazaar drain` again to wait longer, or stop it anyway.",
+        "The host is still draining. Run `bazaar drain` again to wait longer, or stop it anyway.",
         "If requests keep arriving, check that the load balancer asks GET /readyz.",
       ],
     );
-  process.stderr.write(`drained: no request is in progress; ${leadership(cluster)}\n`);
+  process.stderr.write(`drained: no request is in progress; ${leaderText(cluster)}\n`);
   return exitCodes.ok;
 }

@@ -7,7 +7,7 @@ import { csvHeader, csvRows } from "../../api/routes/orders/orders-csv.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { position } from "../../lib/units.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
-import { databaseThrough, replicaNamed } from "../../processes/inspection/replica-files.ts";
+import { openDatabaseAtPosition, resolveReplicaName } from "../../processes/inspection/replica-files.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { exportTable, isTable } from "../output/export-table.ts";
 
@@ -26,9 +26,9 @@ export async function run(flags: FlagsOf<"export">, operands: readonly string[])
     flags.decimal !== undefined
   )
     throw usageFailure(
-      "--from, --to, --format and --decimal are for `export items`, `export orders` and `export movements`.",
+      "--from, --to, --format and --decimal apply only to `export items`, `export orders` and `export movements`.",
     );
-  const database = await databaseThrough(data, await replicaNamed(data, given), flags.through);
+  const database = await openDatabaseAtPosition(data, await resolveReplicaName(data, given), flags.through);
   try {
     const { definition, skus, hasReturns, hasLocations } = database;
     const through = flags.through === undefined ? database.position : position(flags.through);

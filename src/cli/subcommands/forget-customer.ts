@@ -5,7 +5,7 @@ import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
-interface Erased {
+interface ErasureReply {
   readonly orders: number;
   readonly unshipped?: readonly number[];
   readonly next?: string;
@@ -20,7 +20,7 @@ export async function run(
   let after: string | undefined = "0";
   while (after !== undefined) {
     const request = { method: "POST", path: "customers/forget", body: { customer, after } };
-    const data: Erased = await callAsOperator(
+    const data: ErasureReply = await callAsOperator(
       flags.data,
       request,
       "Run the command again to erase the rest.",
@@ -40,7 +40,7 @@ export async function run(
     );
   if (orders === 0 && !flags.json)
     console.error(
-      "No order named this customer. Their holds and entries of waiting lists, if any, are erased. The case of letters counts, except in e-mail addresses.",
+      "No order named this customer. Their holds and entries of waiting lists, if any, are erased. Customer names are case-sensitive, except for e-mail addresses.",
     );
   return exitCodes.ok;
 }

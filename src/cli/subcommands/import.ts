@@ -10,7 +10,7 @@ import {
   usageFailure,
 } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
-import { messageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
 interface Problem {
   readonly line?: number | undefined;
@@ -18,7 +18,7 @@ interface Problem {
 }
 
 /** What `POST /<resource>/import` answers. */
-interface Outcome {
+interface ImportResult {
   readonly added: number;
   readonly changed: number;
   readonly unchanged: number;
@@ -50,7 +50,7 @@ async function bodyOf(path: string): Promise<Blob | Uint8Array<ArrayBuffer>> {
     const file = await openAsBlob(path);
     if (file.size > 0) return file;
   } catch {
-    throw usageFailure(`${path} cannot be read. Is its name right?`);
+    throw usageFailure(`${path} cannot be read. Check its path and permissions.`);
   }
   throw usageFailure(`${path} is empty.`);
 }
@@ -68,7 +68,7 @@ function valueText([field, value]: readonly [string, unknown]): string {
   return `${field} ${isTime ? new Date(value).toISOString() : (value ?? "removed")}`;
 }
 
-function describe(outcome: Outcome, dryRun: boolean): string {
+function formatResult(outcome: ImportResult, dryRun: boolean): string {
   const { added, changed, unchanged, keptStocks, changes, encoding, example, ignoredColumns } = outcome;
   const { warnings = [], warningCount = 0, columns = {} } = outcome;
   const { format = "table", sheet, skipped = 0, addedLocations = [] } = outcome;
@@ -94,16 +94,14 @@ function describe(outcome: Outcome, dryRun: boolean): string {
       `the stock of ${keptStocks} items was kept, because orders may have changed it; --set-stock replaces it`,
     );
   if (example !== undefined)
-    shown.push(
-      `read as ${encoding}, such as ${JSON.stringify(example)}; if that is wrong, name the --encoding`,
-    );
+    shown.push(`read as ${encoding}, such as ${JSON.stringify(example)}; if that is wrong, set --encoding`);
   const read = Object.entries(columns)
     .filter(
       ([column, heading]) => !heading.includes("@") && column !== heading.toLowerCase().replaceAll(" ", "-"),
     )
     .map(([column, heading]) => `${column}=${JSON.stringify(heading)}`);
   if (read.length > 0) shown.push(`columns read as ${read.join(", ")}`);
-  if (ignoredColumns.length > 0) shown.push(`columns without a meaning here: ${ignoredColumns.join(", ")}`);
+  if (ignoredColumns.length > 0) shown.push(`ignored columns: ${ignoredColumns.join(", ")}`);
   const warned = warnings.map(({ line, warning }) => ({ line, problem: warning }));
   shown.push(...problemLines(warned, warningCount).map((line) => `warning: ${line}`));
   return `${shown.join("\n")}\n`;
@@ -134,17 +132,17 @@ export async function run(
     const reply = (await response
       .clone()
       .json()
-      .catch(() => ({}))) as { error?: Partial<Outcome> };
+      .catch(() => ({}))) as { error?: Partial<ImportResult> };
     const { problems = [], problemCount = 0 } = reply.error ?? {};
-    if (problems.length === 0) throw new CommandFailure(exitCodes.failure, await messageOf(response));
+    if (problems.length === 0) throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
     throw new CommandFailure(
       exitCodes.failure,
       "Nothing was imported.",
       problemLines(problems, problemCount),
     );
   }
-  const { data: outcome } = (await response.json()) as { data: Outcome };
-  process.stdout.write(flags.json ? `${JSON.stringify(outcome)}\n` : describe(outcome, flags["dry-run"]));
+  const { data: outcome } = (await response.json()) as { data: ImportResult };
+  process.stdout.write(flags.json ? `${JSON.stringify(outcome)}\n` : formatResult(outcome, flags["dry-run"]));
   const { problems, problemCount } = outcome;
   if (problemCount === 0) return exitCodes.ok;
   throw new CommandFailure(

@@ -7,7 +7,7 @@ import { shellWord } from "../../lib/shell-word.ts";
 import { invocationOf } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { requireNoShop, saleUnitsPerBuyer, shopPaths, writeShop } from "../new-shop/shop-files.ts";
-import { chooseShop, type ShopChoices } from "../new-shop/shop-questions.ts";
+import { collectShopChoices, type ShopChoices } from "../new-shop/shop-questions.ts";
 
 async function chooseInTerminal(flags: FlagsOf<"init">, defaultName: string): Promise<ShopChoices> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
@@ -18,7 +18,7 @@ async function chooseInTerminal(flags: FlagsOf<"init">, defaultName: string): Pr
     isOpen = false;
   });
   try {
-    return await chooseShop(flags, defaultName, async (prompt) => {
+    return await collectShopChoices(flags, defaultName, async (prompt) => {
       terminal.setPrompt(prompt);
       if (isOpen) terminal.prompt();
       const line = await lines.next();
@@ -33,7 +33,7 @@ async function chooseInTerminal(flags: FlagsOf<"init">, defaultName: string): Pr
 
 export async function run(flags: FlagsOf<"init">, [directory = ""]: readonly string[]): Promise<ExitCode> {
   requireNoShop(directory);
-  const choose = process.stdin.isTTY ? chooseInTerminal : chooseShop;
+  const choose = process.stdin.isTTY ? chooseInTerminal : collectShopChoices;
   const choices = await choose(flags, basename(resolve(directory)));
   const { keptGitignore } = writeShop(directory, choices);
   const path = (name: keyof typeof shopPaths): string => join(directory, shopPaths[name]);

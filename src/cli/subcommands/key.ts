@@ -14,7 +14,7 @@ type Flags = FlagValues<typeof accessSubcommands.key.flags>;
 
 const usage = "Usage: `key add NAME --scope SCOPE`, `key list`, `key revoke ID` or `key resume ID`.";
 
-function listed(keys: readonly Key[]): string {
+function formatKeyTable(keys: readonly Key[]): string {
   const rows = keys.map(({ id, status, scopes, addedAt, name }) => [
     String(id),
     status,
@@ -36,13 +36,13 @@ async function perform(
 ): Promise<readonly [unknown, string]> {
   if (action === "list" && operand === undefined) {
     const keys = await callAsOperator<readonly Key[]>(data, { method: "GET", path: "-/keys" });
-    return [keys, listed(keys)];
+    return [keys, formatKeyTable(keys)];
   }
   if (operand === undefined) throw usageFailure(usage);
   if (action === "add") {
     const scopes = scope.flatMap((given) => given.split(","));
     if (scopes.length === 0 || !scopes.every((given) => allScopes.some((known) => known === given)))
-      throw usageFailure(`Say what the key may do: --scope with one or more of ${allScopes.join(", ")}.`);
+      throw usageFailure(`A key needs --scope with one or more of ${allScopes.join(", ")}.`);
     const key = await callAsOperator<Key>(data, {
       method: "POST",
       path: "-/keys",

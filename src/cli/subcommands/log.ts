@@ -6,10 +6,10 @@
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { replayLog } from "../../processes/inspection/replayed-log.ts";
 import {
-  filesOf,
   type ReplicaFiles,
-  replicaNamed,
-  runningReplica,
+  replicaFilesOf,
+  resolveReplicaName,
+  runningReplicaStatus,
 } from "../../processes/inspection/replica-files.ts";
 import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
@@ -22,15 +22,15 @@ const say = (line: string): boolean => process.stderr.write(`${line}\n`);
  * its database, which includes only committed entries.
  */
 async function committedThrough(data: string, name: string, { directory }: ReplicaFiles): Promise<number> {
-  const running = await runningReplica(data, name);
+  const running = await runningReplicaStatus(data, name);
   if (running?.commitIndex !== undefined) return running.commitIndex;
-  const look = openReadOnlyView(directory);
-  look?.close();
-  say(`${name} does not run. Entries that its database does not include yet may be shown as uncommitted.`);
-  return look?.index ?? 0;
+  const view = openReadOnlyView(directory);
+  view?.close();
+  say(`${name} is not running. Entries that its database does not include yet may be shown as uncommitted.`);
+  return view?.index ?? 0;
 }
 
-interface Found {
+interface ScanSummary {
   first: number;
   last: number;
   shown: number;
@@ -38,7 +38,7 @@ interface Found {
   uncommitted: number;
 }
 
-function describeRest(name: string, { from, limit }: FlagsOf<"log">, found: Found): void {
+function printScanNotes(name: string, { from, limit }: FlagsOf<"log">, found: ScanSummary): void {
   const { first, last, shown, uncommitted } = found;
   if (first > 1) {
     say(
@@ -56,11 +56,11 @@ function describeRest(name: string, { from, limit }: FlagsOf<"log">, found: Foun
 export async function run(flags: FlagsOf<"log">, operands: readonly string[]): Promise<ExitCode> {
   const [action, given = ""] = operands;
   if (action !== "show") throw usageFailure("Usage: `log show NAME`.");
-  const name = await replicaNamed(flags.data, given);
-  const files = filesOf(flags.data, name);
+  const name = await resolveReplicaName(flags.data, given);
+  const files = replicaFilesOf(flags.data, name);
   const through = await committedThrough(flags.data, name, files);
   const from = flags.last === undefined ? flags.from : through - flags.last + 1;
-  const found: Found = { first: 0, last: 0, shown: 0, uncommitted: 0 };
+  const found: ScanSummary = { first: 0, last: 0, shown: 0, uncommitted: 0 };
   if (!flags.json) process.stdout.write(logHeader);
   await replayLog(files, through, (entry) => {
     found.last = entry.index;
@@ -72,6 +72,6 @@ export async function run(flags: FlagsOf<"log">, operands: readonly string[]): P
     }
     return found.shown < flags.limit;
   });
-  describeRest(name, { ...flags, from }, found);
+  printScanNotes(name, { ...flags, from }, found);
   return exitCodes.ok;
 }

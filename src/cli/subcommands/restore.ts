@@ -2,13 +2,16 @@
 import { resolve } from "node:path";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { shellWord } from "../../lib/shell-word.ts";
-import { keepsOwnLog } from "../../processes/inspection/replica-files.ts";
-import { holdsCluster, prepareForRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { usesEmbeddedLog } from "../../processes/inspection/replica-files.ts";
+import {
+  containsCluster,
+  prepareForRestore,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { FirstStart } from "../../processes/supervisor/hosts/host-setup.ts";
 import { retryIfPruned } from "../../storage/archive/objects/pruned.ts";
 import { forgetNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
-import { asInvoked } from "../arguments/invocation.ts";
+import { rewriteCommandHints } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { rebuildDatabases } from "../restore/rebuild-database.ts";
 import { restoreInto } from "../restore/restore-market.ts";
@@ -24,7 +27,7 @@ export async function run(flags: FlagsOf<"restore">, [path = ""]: readonly strin
   };
   let source: RestoreSource | undefined;
   try {
-    if (flags["keep-log"]) return await keepLog(path, flags, output);
+    if (flags["keep-log"]) return await restoreKeepingLog(path, flags, output);
     await retryIfPruned(async () => {
       source = await openSource(path, flags, output);
       await (flags.check ? source.check() : createMarket(source, flags, output));
@@ -36,24 +39,31 @@ export async function run(flags: FlagsOf<"restore">, [path = ""]: readonly strin
   }
 }
 
-async function keepLog(path: string, flags: FlagsOf<"restore">, output: RestoreOutput): Promise<ExitCode> {
+async function restoreKeepingLog(
+  path: string,
+  flags: FlagsOf<"restore">,
+  output: RestoreOutput,
+): Promise<ExitCode> {
   const [data, engineUrl] = [resolve(flags.data), flags.log?.url];
   if (flags.check || flags.until !== undefined || flags.undo.length > 0)
     throw usageFailure(
-      "--keep-log rebuilds the market's newest state, so it does not go with --check, --until or --undo.",
+      "--keep-log rebuilds the market's newest state, so it cannot be combined with --check, --until or --undo.",
       "Leave one of the flags out.",
     );
-  if (!holdsCluster(data))
+  if (!containsCluster(data))
     throw usageFailure(
       `${data} has no market whose log could be kept.`,
       "Correct --data, or leave --keep-log out.",
     );
-  if (keepsOwnLog(data) !== (engineUrl === undefined))
-    throw usageFailure(`The market in ${data} has another kind of log.`, "Give --log as you do for `up`.");
+  if (usesEmbeddedLog(data) !== (engineUrl === undefined))
+    throw usageFailure(
+      `The market in ${data} uses a different kind of log.`,
+      "Give the same --log as for `up`.",
+    );
   const lock = lockDirectory(data);
   await rebuildDatabases(path, { data, engineUrl }, output).finally(() => lock.release());
   output.print(
-    asInvoked(
+    rewriteCommandHints(
       `Start it with \`bazaar up --data ${shellWord(flags.data)}\` and its usual flags.\n`,
       process.env,
     ),
@@ -71,7 +81,7 @@ async function createMarket(
   const lock = lockDirectory(directory);
   try {
     const { engine, url } = flags.log ?? { engine: "embedded" };
-    const { host } = url === undefined ? {} : await firstHost(url, flags["host-name"]);
+    const { host } = url === undefined ? {} : await setUpFirstHost(url, flags["host-name"]);
     await forgetNotes(directory);
     await restoreInto({ directory, log: { engine, url }, host, orders: flags.orders }, source, output);
   } finally {
@@ -81,11 +91,11 @@ async function createMarket(
   const start = `restored to ${directory}; start it with \`bazaar up --data ${flags.data}${log}\`\n`;
   const settings =
     "Settings are not restored. If it replaces the old market, add the flags that you gave that one, such as --archive and --port.\n";
-  process.stdout.write(asInvoked(start, process.env) + settings);
+  process.stdout.write(rewriteCommandHints(start, process.env) + settings);
 }
 
 /** Throws `CommandFailure` if the log belongs to a market already. */
-async function firstHost(url: string, name: string | undefined): Promise<FirstStart> {
+async function setUpFirstHost(url: string, name: string | undefined): Promise<FirstStart> {
   const { HostSetup } = await import("../../processes/supervisor/hosts/host-setup.ts");
   return await new HostSetup({ url, joins: false, name, address: undefined, secret: undefined }).begin();
 }

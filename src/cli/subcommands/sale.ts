@@ -10,9 +10,9 @@ import {
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import {
   callAsOperator,
+  createOperatorClient,
+  errorMessageOf,
   type MarketRequest,
-  messageOf,
-  operatorOf,
 } from "../../processes/supervisor/control/running-market.ts";
 
 interface Sale {
@@ -39,16 +39,17 @@ type Flags = FlagValues<typeof saleSubcommands.sale.flags>;
 const usage =
   "Usage: `sale create NAME --item NAME`, `sale list`, `sale pace NAME --pacing scarcest|total`, or `sale show|pause|resume|end NAME`.";
 
-const consequences: Readonly<Record<Sale["status"], string>> = {
+const statusDescriptions: Readonly<Record<Sale["status"], string>> = {
   scheduled: "buyers can join the queue, and nobody is admitted yet",
   open: "buyers are admitted while there are free units",
   paused: "nobody new is admitted, and buyers keep their places",
   ended: "its items need no ticket any more",
 };
 
-const headline = ({ name, status }: Sale): string => `sale ${name} is ${status}: ${consequences[status]}`;
+const headline = ({ name, status }: Sale): string =>
+  `sale ${name} is ${status}: ${statusDescriptions[status]}`;
 
-function described(sale: Sale): string {
+function formatSale(sale: Sale): string {
   const { items, products, opensAt, admissionSeconds, admitted, buyers, available, held, waiting } = sale;
   const facts = {
     items: items.join(", "),
@@ -73,7 +74,7 @@ function described(sale: Sale): string {
   return [headline(sale), ...lines].join("\n");
 }
 
-function listed(sales: readonly Sale[]): string {
+function formatSaleTable(sales: readonly Sale[]): string {
   const rows = sales.map(({ status, opensAt, available, held, waiting, admitted, buyers, name }) => [
     ...[status, opensAt, available, held, waiting, admitted, buyers].map((cell) => String(cell ?? "-")),
     name,
@@ -90,7 +91,7 @@ function listed(sales: readonly Sale[]): string {
 
 async function allSales(request: MarketRequest, after = "0"): Promise<readonly Sale[]> {
   const response = await request(`-/sales?after=${after}`);
-  if (!response.ok) throw new CommandFailure(exitCodes.failure, await messageOf(response));
+  if (!response.ok) throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
   const { data, next } = (await response.json()) as {
     readonly data: readonly Sale[];
     readonly next?: string;
@@ -113,30 +114,32 @@ async function perform(flags: Flags, [action, name]: readonly string[]): Promise
   const hasGoods = items.length + products.length > 0;
   if (action === "create" && name !== undefined) {
     if (!hasGoods)
-      throw usageFailure("Say what the sale sells: --item NAME or --product NAME, once for each.");
+      throw usageFailure(
+        "A sale needs at least one --item NAME or --product NAME. Both flags may be repeated.",
+      );
     const body = { name, ...goods, opensAt, admissionSeconds, unitsPerBuyer, pacing };
     const sale = await callAsOperator<Sale>(data, { method: "POST", path: "-/sales", body });
-    return [sale, described(sale)];
+    return [sale, formatSale(sale)];
   }
   if (action !== "create" && (hasGoods || (opensAt ?? admissionSeconds ?? unitsPerBuyer) !== undefined))
     throw usageFailure(
-      "--item, --product, --opens-at, --admission-seconds and --units-per-buyer are for `sale create`.",
+      "--item, --product, --opens-at, --admission-seconds and --units-per-buyer apply only to `sale create`.",
     );
   if ((action === "pace") !== (pacing !== undefined)) throw usageFailure(usage);
   if (action === "list" && name === undefined) {
-    const sales = await allSales(await operatorOf(data));
-    return [sales, listed(sales)];
+    const sales = await allSales(await createOperatorClient(data));
+    return [sales, formatSaleTable(sales)];
   }
   // No sale is named "", "." or "..", and in a URL these names would address another path.
   if (name === undefined || /^\.{0,2}$/.test(name)) throw usageFailure(usage);
   const path = `-/sales/${encodeURIComponent(name)}`;
   if (action === "show") {
     const sale = await callAsOperator<Sale>(data, { method: "GET", path });
-    return [sale, described(sale)];
+    return [sale, formatSale(sale)];
   }
   if (action === "pace") {
     const sale = await callAsOperator<Sale>(data, { method: "PATCH", path, body: { pacing } });
-    return [sale, described(sale)];
+    return [sale, formatSale(sale)];
   }
   if (action !== "pause" && action !== "resume" && action !== "end") throw usageFailure(usage);
   const sale = await callAsOperator<Sale>(data, { method: "POST", path: `${path}/${action}` });

@@ -9,19 +9,16 @@ import type { SettingInForce } from "../../lib/command-line/setting.ts";
 import { writeDurably } from "../../lib/files/durable-file.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
 import { encodeBootstrapFile } from "../../processes/replica/bootstrap-file.ts";
-import type { RunShape } from "../../processes/supervisor/children/layout.ts";
+import type { RunSettings } from "../../processes/supervisor/children/layout.ts";
 import { hasToken } from "../../processes/supervisor/data-directory/access-token.ts";
 import type { HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
-import type {
-  OpenedCluster,
-  SystemFormats,
-} from "../../processes/supervisor/data-directory/data-directory.ts";
+import type { FileWriters, OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { HostSetup } from "../../processes/supervisor/hosts/host-setup.ts";
 import type { SystemOptions } from "../../processes/supervisor/system.ts";
 import { type RunningSystem, startSystem } from "../../processes/supervisor/system.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import {
-  killedCode,
+  forcedStopExitCode,
   onDirectoryDeleted,
   onOutputClosed,
   onShellExit,
@@ -36,20 +33,20 @@ import {
   startWarnings,
   warmUpAndReport,
 } from "../startup/announce-start.ts";
-import { archiveOf } from "../startup/archive-flags.ts";
+import { archiveConfigOf } from "../startup/archive-flags.ts";
 import { lostDatabaseAdvice, requireDatabase } from "../startup/database-guard.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
-import { withStandalone } from "../startup/standalone-flags.ts";
-import { markStandalone } from "../startup/standalone-mark.ts";
+import { applyStandaloneFlags } from "../startup/standalone-flags.ts";
+import { markStandalone } from "../startup/standalone-marker.ts";
 import {
-  certificatesOf,
-  marketOf,
-  requireCourseFlags,
-  requireCourseMarket,
+  marketOfDialect,
+  openCertificateFiles,
+  requireCourseSupportsFlags,
+  requireCourseSupportsMarket,
   requireJoinFlags,
-  requireOrigins,
-  requireServes,
+  requireMarketFitsDialect,
   requireTokenFlags,
+  requireValidOrigins,
 } from "../startup/up-options.ts";
 import { UpOutput } from "../startup/up-output.ts";
 
@@ -61,7 +58,7 @@ interface UpContext {
   readonly settings: readonly SettingInForce[];
   /** The absolute path of the data directory. */
   readonly directory: string;
-  readonly shape: RunShape;
+  readonly runSettings: RunSettings;
   readonly output: UpOutput;
   /** Stops the market, after waiting for a start that is in progress. It may be called more than once. */
   readonly stop: () => Promise<void>;
@@ -76,13 +73,13 @@ export async function run(
   _: readonly string[],
   givenSettings: readonly SettingInForce[],
 ): Promise<ExitCode> {
-  const { flags, settings } = withStandalone(given, givenSettings);
+  const { flags, settings } = applyStandaloneFlags(given, givenSettings);
   const output = new UpOutput(flags);
   const { engine } = flags.join ?? flags.log;
   const directory = resolve(flags.data);
   const market = flags.market === undefined ? undefined : await chooseMarket(flags.market, directory);
-  if (engine === "course" && market !== undefined) requireCourseMarket(market);
-  const shape = shapeOf(flags);
+  if (engine === "course" && market !== undefined) requireCourseSupportsMarket(market);
+  const runSettings = runSettingsOf(flags);
 
   const ended = Promise.withResolvers<ExitCode>();
   let stopped: Promise<void> | undefined;
@@ -100,7 +97,7 @@ export async function run(
     return stopped;
   };
   const up: UpContext = {
-    ...{ flags, settings, directory, shape, output, stop, isStopping },
+    ...{ flags, settings, directory, runSettings, output, stop, isStopping },
     isNew: true,
     isReadingArchive: false,
   };
@@ -133,11 +130,11 @@ export async function run(
 }
 
 /** The settings of this start. Throws `CommandFailure` for flags that do not fit together. */
-export function shapeOf(flags: FlagsOf<"up">): RunShape {
+export function runSettingsOf(flags: FlagsOf<"up">): RunSettings {
   const { log, frontends, catalogs, cache, dialect } = flags;
-  if (log.engine === "course") requireCourseFlags(flags);
+  if (log.engine === "course") requireCourseSupportsFlags(flags);
   requireJoinFlags(flags);
-  requireOrigins(flags["allow-origin"]);
+  requireValidOrigins(flags["allow-origin"]);
   requireTokenFlags(flags, hasToken(resolve(flags.data), flags.host, flags["no-token"]));
   return {
     frontends,
@@ -151,7 +148,7 @@ export function shapeOf(flags: FlagsOf<"up">): RunShape {
     hasAccessLog: flags["access-log"],
     keptLogBytes: Math.round(flags["log-keep"] * bytesPerMebibyte),
     segmentBytes: Math.round(flags["log-segment"] * bytesPerMebibyte),
-    archive: archiveOf(flags),
+    archive: archiveConfigOf(flags),
   };
 }
 
@@ -160,23 +157,23 @@ async function systemOptionsOf(
   up: UpContext,
   market: SystemOptions["requested"]["market"],
 ): Promise<SystemOptions> {
-  const { flags, settings, directory, shape, output, isStopping } = up;
+  const { flags, settings, directory, runSettings, output, isStopping } = up;
   const { host, port, dialect, orders } = flags;
   const { engine, url: engineUrl } = flags.join ?? flags.log;
-  const certificates = await certificatesOf(flags);
+  const certificates = await openCertificateFiles(flags);
   return {
-    ...{ directory, host, port, certificates, engine, engineUrl, shape, settings, output },
+    ...{ directory, host, port, certificates, engine, engineUrl, runSettings, settings, output },
     startInline: flags.standalone ? (await loadStandalone()).startInline : undefined,
     requested: {
       isStandalone: flags.standalone,
       ...(orders !== undefined && { orders: Number(orders) }),
       ...(market !== undefined && { market }),
     },
-    defaultMarket: dialect ? marketOf(dialect) : present(builtinMarkets.get("stocks"), "stocks"),
-    requireServes: (served) => dialect && requireServes(dialect, served),
+    defaultMarket: dialect ? marketOfDialect(dialect) : present(builtinMarkets.get("stocks"), "stocks"),
+    requireMarketFitsFlags: (served) => dialect && requireMarketFitsDialect(dialect, served),
     ...dataGuards(up),
     restores: flags["auto-restore"],
-    ...fileWriters(engine, shape),
+    ...fileWriters(engine, runSettings),
     forgetsToken: flags["no-token"],
     timeline: (entry, isOwn) => {
       output.event(entry, isOwn);
@@ -189,7 +186,7 @@ async function systemOptionsOf(
 }
 
 /** Returns the functions that write the initial files of a replica and of a market. */
-function fileWriters(engine: SystemOptions["engine"], shape: RunShape): SystemFormats {
+function fileWriters(engine: SystemOptions["engine"], runSettings: RunSettings): FileWriters {
   return {
     format: async (replica, identity) => {
       // Without an embedded log, an empty directory is enough.
@@ -198,7 +195,7 @@ function fileWriters(engine: SystemOptions["engine"], shape: RunShape): SystemFo
         await (await import("../../processes/replica/format-replica.ts")).formatReplica(
           replica,
           identity,
-          shape.segmentBytes,
+          runSettings.segmentBytes,
         );
     },
     writeBootstrapFile: (path, market) => writeDurably(path, encodeBootstrapFile(market)),
@@ -226,9 +223,9 @@ async function createHostSetup(
   });
 }
 
-const deploymentOf = ({ directory, shape, flags }: UpContext) => ({
+const deploymentOf = ({ directory, runSettings, flags }: UpContext) => ({
   data: directory,
-  archive: shape.archive?.location,
+  archive: runSettings.archive?.location,
   isStandalone: flags.standalone,
 });
 
@@ -260,7 +257,7 @@ async function checkAgainstArchive(
   { name, host, cluster }: { name: string; host?: HostIdentity | undefined; cluster?: OpenedCluster },
   output: UpOutput,
 ): Promise<void> {
-  const archive = archiveOf(flags);
+  const archive = archiveConfigOf(flags);
   if (archive === undefined) return;
   const log = flags.join ?? flags.log;
   const start = { ...archive, name, ignored: flags["ignore-archived"], engineUrl: log.url };
@@ -293,11 +290,11 @@ function handleStopRequests({ output, stop }: UpContext, starting: Promise<Runni
       output.say("warn", "warning", "still stopping; press Ctrl-C again to kill all processes"),
     kill: () => {
       output.say("warn", "warning", "killing all processes");
-      process.exitCode = killedCode;
+      process.exitCode = forcedStopExitCode;
       // If the market is still starting, the processes end when their IPC channels close.
       void starting.then(
         ({ supervisor }) => supervisor.killAll(),
-        () => process.exit(killedCode),
+        () => process.exit(forcedStopExitCode),
       );
     },
   });
@@ -307,7 +304,7 @@ function handleStopRequests({ output, stop }: UpContext, starting: Promise<Runni
 
 /** Prints the layout and the warnings at once. The ready message, the console and the warm-up follow in the background. */
 function announceStart(up: UpContext, system: RunningSystem): void {
-  const { flags, settings, directory, shape, output, isNew, isStopping } = up;
+  const { flags, settings, directory, runSettings, output, isNew, isStopping } = up;
   announceToken(system, output);
   announceLayout(system, directory, flags, output, isNew);
   for (const warning of startWarnings(system.cluster, directory, flags, settings))
@@ -315,6 +312,6 @@ function announceStart(up: UpContext, system: RunningSystem): void {
   void announceReady(system, flags, output)
     .then(() => announceConsole(directory, flags, output))
     .then(() =>
-      flags["warm-up"] ? warmUpAndReport(system, directory, shape, output, isStopping) : undefined,
+      flags["warm-up"] ? warmUpAndReport(system, directory, runSettings, output, isStopping) : undefined,
     );
 }

@@ -15,7 +15,7 @@ import { topics } from "../../protocol/timeline.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { EventSorter, EventSummary, progressOf } from "../output/event-summary.ts";
 import { eventLine, topicOf, useColours } from "../output/event-text.ts";
-import { isStep, RequestTraces } from "../output/request-traces.ts";
+import { isTraceStep, RequestTraces } from "../output/request-traces.ts";
 import { traceLines } from "../output/trace-text.ts";
 
 const showEveryMs = 50;
@@ -31,16 +31,16 @@ function chosenTopics(only: string | undefined): ReadonlySet<string | undefined>
 }
 
 /** The current state, printed before the first event. */
-function begin({ market, leader, term, processes }: ClusterStatus): string {
-  const led = leader === null ? "no leader" : `${leader} leads in term ${term}`;
-  const away = processes.filter(({ up }) => !up).map(({ name, life }) => `, ${name} is ${life}`);
-  return `market ${market}: ${led}${away.join("")}; waiting for events (Ctrl-C to quit)\n`;
+function initialStatusLine({ market, leader, term, processes }: ClusterStatus): string {
+  const leadership = leader === null ? "no leader" : `${leader} leads in term ${term}`;
+  const unavailable = processes.filter(({ up }) => !up).map(({ name, life }) => `, ${name} is ${life}`);
+  return `market ${market}: ${leadership}${unavailable.join("")}; waiting for events (Ctrl-C to quit)\n`;
 }
 
-type Lines = (events: readonly TimelineEvent[], nowMs: number) => readonly string[];
+type EventFormatter = (events: readonly TimelineEvent[], nowMs: number) => readonly string[];
 
 /** Returns the function that formats events. */
-function linesFor({ all, json }: FlagsOf<"watch">, cluster: ClusterStatus): Lines {
+function createFormatter({ all, json }: FlagsOf<"watch">, cluster: ClusterStatus): EventFormatter {
   if (json) return (events) => events.map((event) => JSON.stringify(event));
   const coloured = useColours(process.stdout, process.env);
   if (all) return (events) => events.map((event) => eventLine(event, coloured));
@@ -49,12 +49,12 @@ function linesFor({ all, json }: FlagsOf<"watch">, cluster: ClusterStatus): Line
 }
 
 /** Wraps the formatter so that the steps of each request are buffered, and printed together when the request ends. */
-function withTraces(lines: Lines): Lines {
+function withTraces(lines: EventFormatter): EventFormatter {
   const traces = new RequestTraces();
   const coloured = useColours(process.stdout, process.env);
   return (events, nowMs) => {
     for (const event of events) traces.add(event, nowMs);
-    const others = events.filter((event) => !isStep(event));
+    const others = events.filter((event) => !isTraceStep(event));
     return [...lines(others, nowMs), ...traces.take(nowMs).flatMap((trace) => traceLines(trace, coloured))];
   };
 }
@@ -64,21 +64,21 @@ export async function run(flags: FlagsOf<"watch">): Promise<ExitCode> {
   const cluster = await askStatus(flags.data);
   if (flags.requests && cluster.engine === "course")
     throw usageFailure("The processes of --log course do not trace requests.", "Leave --requests out.");
-  const format = linesFor(flags, cluster);
-  const selectedLines: Lines = (events, nowMs) =>
+  const format = createFormatter(flags, cluster);
+  const selectedLines: EventFormatter = (events, nowMs) =>
     format(
       events.filter(({ event }) => selected.has(topicOf(event))),
       nowMs,
     );
   const lines = flags.requests && !flags.json ? withTraces(selectedLines) : selectedLines;
-  const order = new EventSorter();
+  const sorter = new EventSorter();
   const print = (events: readonly TimelineEvent[], nowMs = performance.now()): void => {
     for (const line of lines(events, nowMs)) process.stdout.write(`${line}\n`);
   };
   process.on("SIGINT", () => process.exit(exitCodes.ok));
-  const timer = setInterval(() => print(order.take(performance.now())), showEveryMs);
+  const timer = setInterval(() => print(sorter.take(performance.now())), showEveryMs);
   const receive: Parameters<typeof watchSupervisor>[1] = (reply) => {
-    if (reply.kind === "event") order.add(reply.event, performance.now());
+    if (reply.kind === "event") sorter.add(reply.event, performance.now());
     else process.stderr.write(`… ${reply.count} events were skipped, because this terminal was too slow\n`);
   };
   const level = flags.requests ? "requests" : "events";
@@ -86,16 +86,17 @@ export async function run(flags: FlagsOf<"watch">): Promise<ExitCode> {
   await watchSupervisor(resolve(flags.data), receive, {
     level,
     stop: tooOld.signal,
-    onStarted: (granted) => (granted === level ? process.stderr.write(begin(cluster)) : tooOld.abort()),
+    onStarted: (granted) =>
+      granted === level ? process.stderr.write(initialStatusLine(cluster)) : tooOld.abort(),
   });
   clearInterval(timer);
   if (tooOld.signal.aborted)
     throw new CommandFailure(
       exitCodes.failure,
-      "The market's supervisor is of an older version, which cannot trace requests.",
+      "The market's supervisor runs an older version, which cannot trace requests.",
       ["Stop the market and start it with this version, or leave --requests out."],
     );
-  print(order.takeAll(), Number.POSITIVE_INFINITY);
+  print(sorter.takeAll(), Number.POSITIVE_INFINITY);
   process.stderr.write("The market has stopped.\n");
   return exitCodes.ok;
 }

@@ -25,17 +25,17 @@ interface Request {
 const usage =
   "Usage: `webhook add URL`, `webhook list`, `webhook remove ID`, `webhook resume ID` or `webhook rotate ID [--overlap SECONDS]`.";
 
-function added(data: unknown): string {
+function formatAdded(data: unknown): string {
   const { id, url, secret } = data as Webhook;
   return `webhook ${id} gets every change from now on: ${url}\nsecret (not shown again): ${secret}\n`;
 }
 
-function rotated(data: unknown): string {
+function formatRotated(data: unknown): string {
   const { id, secret, overlapEndsAt } = data as Webhook;
   return `webhook ${id} has a new secret; the previous one also signs until ${overlapEndsAt}\nsecret (not shown again): ${secret}\n`;
 }
 
-function listed(data: unknown): string {
+function formatWebhookTable(data: unknown): string {
   const webhooks = data as readonly Webhook[];
   if (webhooks.length === 0) return "no webhooks\n";
   const lines = webhooks.map(({ id, url, status, error }) => {
@@ -46,15 +46,17 @@ function listed(data: unknown): string {
 
 function requestFor([action, operand]: readonly string[], overlapSeconds: number | undefined): Request {
   if (action !== "rotate" && overlapSeconds !== undefined)
-    throw usageFailure("--overlap is for `webhook rotate`.");
-  if (action === "list" && operand === undefined) return { method: "GET", path: "webhooks", text: listed };
+    throw usageFailure("--overlap applies only to `webhook rotate`.");
+  if (action === "list" && operand === undefined)
+    return { method: "GET", path: "webhooks", text: formatWebhookTable };
   if (operand === undefined) throw usageFailure(usage);
-  if (action === "add") return { method: "POST", path: "webhooks", body: { url: operand }, text: added };
+  if (action === "add")
+    return { method: "POST", path: "webhooks", body: { url: operand }, text: formatAdded };
   if (!/^\d+$/.test(operand)) throw usageFailure(usage, "`webhook list` shows the IDs.");
   const path = `webhooks/${operand}`;
   if (action === "remove") return { method: "DELETE", path, text: () => `webhook ${operand} is removed\n` };
   if (action === "rotate")
-    return { method: "POST", path: `${path}/rotate`, body: { overlapSeconds }, text: rotated };
+    return { method: "POST", path: `${path}/rotate`, body: { overlapSeconds }, text: formatRotated };
   if (action === "resume")
     return { method: "POST", path: `${path}/resume`, text: () => `webhook ${operand} is tried again now\n` };
   throw usageFailure(usage);

@@ -8,6 +8,6 @@ test("a position's commit time is each replica's first report of that position o
   times.add("order-2", 12, 2);
   times.add("order-1", 14, 3);
   times.add("order-1", 15, 4);
-  assert.deepEqual(times.of(12), [{ process: "order-1", at: 3 }], "order-2 may have had it long before");
-  assert.deepEqual(times.of(20), []);
+  assert.deepEqual(times.timesOf(12), [{ process: "order-1", at: 3 }], "order-2 may have had it long before");
+  assert.deepEqual(times.timesOf(20), []);
 });

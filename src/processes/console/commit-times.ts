@@ -2,13 +2,13 @@
  * Remembers when each replica reported a position as applied, for as long as the console watches. Replicas report
  * commits at most ten times a second, so each recorded time is an upper bound.
  */
-export interface Reached {
+export interface CommitTime {
   readonly process: string;
   /** Unix milliseconds. */
   readonly at: number;
 }
 
-interface Report extends Reached {
+interface Report extends CommitTime {
   readonly position: number;
 }
 
@@ -24,7 +24,7 @@ export class CommitTimes {
   }
 
   /** Returns each replica's first report that includes this position. The list is empty if the position predates the reports. */
-  of(position: number): readonly Reached[] {
+  timesOf(position: number): readonly CommitTime[] {
     const first = new Map<string, Report>();
     const wasBelow = new Set<string>();
     for (const report of this.#reports) {

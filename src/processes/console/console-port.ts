@@ -9,7 +9,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { listen, portOf } from "../../lib/net/server-socket.ts";
 
 /** Sent by the console process when it can serve connections. */
-export const servesMessage = "serves";
+export const readyMessage = "serves";
 /** Sent to the console process together with a socket. */
 export const connectionMessage = "connection";
 
@@ -21,13 +21,13 @@ export interface ConsoleProgram {
 }
 
 const host = "127.0.0.1";
-const waitingMax = 64;
+const waitingConnectionsMax = 64;
 
 export class ConsolePort {
   readonly #server: Server;
   readonly #program: ConsoleProgram;
   #child: ChildProcess | undefined;
-  #serves = false;
+  #isReady = false;
   #waiting: Socket[] = [];
 
   private constructor(server: Server, program: ConsoleProgram) {
@@ -55,13 +55,13 @@ export class ConsolePort {
   #accept(socket: Socket): void {
     // The browser may disconnect while the connection waits.
     socket.on("error", () => undefined);
-    if (this.#waiting.length >= waitingMax) {
+    if (this.#waiting.length >= waitingConnectionsMax) {
       socket.destroy();
       return;
     }
     this.#waiting.push(socket);
     if (this.#child === undefined) this.#start();
-    else if (this.#serves) this.#passOn();
+    else if (this.#isReady) this.#handOverConnections();
   }
 
   #start(): void {
@@ -75,21 +75,21 @@ export class ConsolePort {
     });
     this.#child = child;
     child.on("message", (message) => {
-      if (message !== servesMessage) return;
-      this.#serves = true;
-      this.#passOn();
+      if (message !== readyMessage) return;
+      this.#isReady = true;
+      this.#handOverConnections();
     });
     const ended = (): void => {
       if (this.#child !== child) return;
       this.#child = undefined;
-      this.#serves = false;
+      this.#isReady = false;
       for (const socket of this.#waiting.splice(0)) socket.destroy();
     };
     child.once("exit", ended);
     child.once("error", ended);
   }
 
-  #passOn(): void {
+  #handOverConnections(): void {
     for (const socket of this.#waiting.splice(0)) {
       this.#child?.send(connectionMessage, socket, (error) => {
         if (error !== null) socket.destroy();

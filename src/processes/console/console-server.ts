@@ -5,9 +5,9 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Frame, Rights } from "../../ui/model/frames.ts";
 import type { MarketRequest } from "../supervisor/control/running-market.ts";
-import { hasToken, isForThisMachine } from "./access.ts";
+import { hasLoopbackHostAndOrigin, hasToken } from "./access.ts";
 import type { LiveMarket } from "./live-market.ts";
-import { BodyTooLarge, isConsoleCall, passOn, readBody } from "./market-proxy.ts";
+import { BodyTooLarge, isAllowedConsoleCall, proxyToMarket, readBody } from "./market-proxy.ts";
 import { consolePage, playgroundPage, recordingPage } from "./pages.ts";
 
 /** Handles a request that `--lab` enables, and returns its JSON reply. Throws an `Error` whose message the page shows. */
@@ -28,24 +28,24 @@ export interface ConsoleServerOptions {
 
 /** A tab with more unsent bytes than this is disconnected. It then reconnects. */
 const unsentBytesMax = 8 * 1024 * 1024;
-const aliveEveryMs = 10_000;
+const heartbeatIntervalMs = 10_000;
 
 /** Each screen has a path of its own. */
 const screenPath = /^(\/sell)?\/[a-z-]*(\/\d+)?$/;
 /** The page adds its own content security policy, which allows only its script and its style. */
 const pagePolicy = "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-function answer(response: ServerResponse, status: number, body: unknown): void {
+function sendJson(response: ServerResponse, status: number, body: unknown): void {
   response.setHeader("content-type", "application/json");
   response.writeHead(status);
   response.end(JSON.stringify(body));
 }
 
 /** Without a `reason`, the page would assume that a proxy sent the error, and that the outcome is unknown. */
-const refuse = (response: ServerResponse, status: number, message: string): void =>
-  answer(response, status, { error: { code: status, reason: "console-error", message } });
+const sendError = (response: ServerResponse, status: number, message: string): void =>
+  sendJson(response, status, { error: { code: status, reason: "console-error", message } });
 
-function stream(live: LiveMarket, response: ServerResponse): void {
+function streamFrames(live: LiveMarket, response: ServerResponse): void {
   response.setHeader("content-type", "application/x-ndjson");
   response.writeHead(200);
   const send = (frame: Frame): void => {
@@ -53,8 +53,8 @@ function stream(live: LiveMarket, response: ServerResponse): void {
     if (response.writableLength > unsentBytesMax) response.destroy();
   };
   const unsubscribe = live.subscribe(send);
-  // An empty line shows the page that the console still runs.
-  const alive = setInterval(() => response.write("\n"), aliveEveryMs);
+  // An empty line is a heartbeat: it tells the page that the console is still running.
+  const alive = setInterval(() => response.write("\n"), heartbeatIntervalMs);
   response.on("close", () => {
     clearInterval(alive);
     unsubscribe();
@@ -68,31 +68,39 @@ async function serveApi(
   response: ServerResponse,
 ): Promise<void> {
   const { rights, resource, live, market, trace, lab } = options;
-  if (path === "stream") return stream(live, response);
-  if (path === "recording") return answer(response, 200, live.recording());
+  if (path === "stream") return streamFrames(live, response);
+  if (path === "recording") return sendJson(response, 200, live.recording());
   if (path === "recording-file")
-    return answer(response, 200, { html: await recordingPage(live.recording()) });
+    return sendJson(response, 200, { html: await recordingPage(live.recording()) });
   const [, order] = /^trace\/(\d{1,15})$/.exec(path) ?? [];
-  if (order !== undefined) return answer(response, 200, await trace(Number(order)));
+  if (order !== undefined) return sendJson(response, 200, await trace(Number(order)));
   if (path.startsWith("market/")) {
     if (request.method !== "GET" && !rights.control)
-      return refuse(response, 403, "This console only shows. Start it with --control to change the market.");
-    const inside = path.slice("market/".length);
-    if (!isConsoleCall(request.method, inside, resource))
-      return refuse(response, 404, "There is no such request.");
-    return await passOn(market, inside, request, response, {
+      return sendError(
+        response,
+        403,
+        "This console is read-only. Start it with --control to change the market.",
+      );
+    const subpath = path.slice("market/".length);
+    if (!isAllowedConsoleCall(request.method, subpath, resource))
+      return sendError(response, 404, "There is no such request.");
+    return await proxyToMarket(market, subpath, request, response, {
       hideHolds: !rights.control,
       placed: (order) => live.publish({ kind: "orders", at: Date.now(), orders: [order] }),
     });
   }
   if (path.startsWith("lab/")) {
     if (lab === undefined)
-      return refuse(response, 403, "This console only shows. Start it with --lab to break the market.");
+      return sendError(
+        response,
+        403,
+        "This console cannot inject faults. Start it with --lab to enable that.",
+      );
     const body = request.method === "POST" ? await readBody(request) : undefined;
     const parsed: unknown = body === undefined || body.length === 0 ? undefined : JSON.parse(body.toString());
-    return answer(response, 200, (await lab(path.slice("lab/".length), parsed)) ?? {});
+    return sendJson(response, 200, (await lab(path.slice("lab/".length), parsed)) ?? {});
   }
-  return refuse(response, 404, "There is no such request.");
+  return sendError(response, 404, "There is no such request.");
 }
 
 async function serve(
@@ -105,15 +113,20 @@ async function serve(
   response.setHeader("referrer-policy", "no-referrer");
   response.setHeader("cross-origin-resource-policy", "same-origin");
   response.setHeader("cache-control", "no-store");
-  if (!isForThisMachine(request)) return refuse(response, 403, "Use the address that Bazaar has printed.");
+  if (!hasLoopbackHostAndOrigin(request))
+    return sendError(
+      response,
+      403,
+      "The console accepts only same-origin requests to a loopback address. Use the address that Bazaar has printed.",
+    );
   const [path = "/", query] = (request.url ?? "/").split("?", 2);
   if (path.startsWith("/api/")) {
-    if (!hasToken(request, options.token)) return refuse(response, 401, "The token is missing or wrong.");
-    const inside = path.slice("/api/".length);
-    return await serveApi(options, query === undefined ? inside : `${inside}?${query}`, request, response);
+    if (!hasToken(request, options.token)) return sendError(response, 401, "The token is missing or wrong.");
+    const subpath = path.slice("/api/".length);
+    return await serveApi(options, query === undefined ? subpath : `${subpath}?${query}`, request, response);
   }
   if (request.method !== "GET" || !screenPath.test(path))
-    return refuse(response, 404, "There is no such page.");
+    return sendError(response, 404, "There is no such page.");
   const html = await (path === "/playground" ? playgroundPage() : consolePage());
   response.setHeader("content-security-policy", pagePolicy);
   response.setHeader("content-type", "text/html; charset=utf-8");
@@ -126,7 +139,7 @@ export function createConsoleServer(options: ConsoleServerOptions): Server {
     serve(options, request, response).catch((error: unknown) => {
       const message = error instanceof Error ? error.message : String(error);
       if (response.headersSent) response.destroy();
-      else refuse(response, error instanceof BodyTooLarge ? 413 : 502, message);
+      else sendError(response, error instanceof BodyTooLarge ? 413 : 502, message);
     });
   });
 }

@@ -12,9 +12,9 @@ import type { RecordedEvent, Recording } from "../../ui/model/recording.ts";
 import { readLoggedEvents } from "../supervisor/children/logged-events.ts";
 import { askStatus, watchSupervisor } from "../supervisor/control/control-client.ts";
 import { CommitTimes } from "./commit-times.ts";
-import { OrderFlow, OrderLatency } from "./samples.ts";
+import { OrderLatencyMeter, OrderRateMeter } from "./samples.ts";
 
-/** Turns events into what a person reads. Call it often: it postpones summaries of frequent events. */
+/** Formats events for display. Call it often: it postpones summaries of frequent events. */
 export interface EventReader {
   add(event: TimelineEvent, nowMs: number): void;
   take(nowMs: number): readonly ShownEvent[];
@@ -38,19 +38,19 @@ const statusEveryMs = 1_000;
 const metricsEverySamples = 2;
 const unfollowAfterMs = 10_000;
 /** The interval at which a stopped market is checked for a restart. */
-const againAfterMs = 1_000;
-const pastEvents = 300;
+const reconnectIntervalMs = 1_000;
+const pastEventsMax = 300;
 /** The maximum number of events in a recording, which is sent in one reply. */
-const recordedMax = 10_000;
+const recordedEventsMax = 10_000;
 /** The maximum number of points in a recording's chart. Points are at least a second apart. */
 const chartPointsMax = 600;
 const chartStepMsMin = 1_000;
 /** How many past frames are retained for new subscribers. */
-const keptSamples = 600;
-const keptEvents = 1_000;
+const retainedSamplesMax = 600;
+const retainedEventsMax = 1_000;
 
 /** Returns evenly spaced times, from `from` to just after `to`. */
-function regularTimes(from: number, to: number): readonly number[] {
+function evenlySpacedTimes(from: number, to: number): readonly number[] {
   const stepMs = Math.max(chartStepMsMin, (to - from) / chartPointsMax);
   return Array.from({ length: Math.ceil((to - from) / stepMs) + 1 }, (_, i) => from + i * stepMs);
 }
@@ -62,7 +62,7 @@ export class LiveMarket {
   readonly #observers = new Set<Listener>();
   /** The latest frame of each kind, for the kinds where a new frame supersedes the previous one. */
   readonly #latest = new Map<Frame["kind"], Frame>();
-  #kept: Frame[] = [];
+  #retained: Frame[] = [];
   /** Set while the market is watched. */
   #stop: AbortController | undefined;
   #unfollow: NodeJS.Timeout | undefined;
@@ -74,7 +74,7 @@ export class LiveMarket {
   /** Calls `listener` with the retained frames, and then with every new frame. Returns a function that unsubscribes. */
   subscribe(listener: Listener): () => void {
     listener({ ...this.#options.first, at: Date.now() });
-    for (const frame of [...this.#latest.values(), ...this.#kept]) listener(frame);
+    for (const frame of [...this.#latest.values(), ...this.#retained]) listener(frame);
     this.#listeners.add(listener);
     if (this.#stop === undefined) void this.#follow();
     return () => {
@@ -94,8 +94,8 @@ export class LiveMarket {
   }
 
   /** Returns the client-side timing of an order, if the console has recorded it. */
-  orderTimed(number: number): TimedOrder | undefined {
-    const orders = this.#kept.flatMap((frame) => (frame.kind === "orders" ? frame.orders : []));
+  orderTiming(number: number): TimedOrder | undefined {
+    const orders = this.#retained.flatMap((frame) => (frame.kind === "orders" ? frame.orders : []));
     return orders.findLast((order) => order.number === number);
   }
 
@@ -109,13 +109,13 @@ export class LiveMarket {
   /** Builds a recording of the market's history from the logs of all processes and a replica's database. */
   recording(): Recording {
     const { directory, first } = this.#options;
-    const events = readLoggedEvents(join(directory, "logs")).slice(-recordedMax);
+    const events = readLoggedEvents(join(directory, "logs")).slice(-recordedEventsMax);
     const shown = events.flatMap((event): readonly RecordedEvent[] => {
       const [description] = this.describe([event]);
       return description === undefined ? [] : [{ ...description, event: event.event }];
     });
     const times = shown.map(({ at }) => at);
-    const regular = regularTimes(times.at(0) ?? 0, times.at(-1) ?? 0);
+    const regular = evenlySpacedTimes(times.at(0) ?? 0, times.at(-1) ?? 0);
     const [counts = [], orders = []] = countOrders(directory, [times, regular]) ?? [];
     return { market: first.market, resource: first.resource, events: shown, counts, orders };
   }
@@ -132,11 +132,11 @@ export class LiveMarket {
 
   publish(frame: Frame): void {
     if (frame.kind === "events" || frame.kind === "sample" || frame.kind === "orders") {
-      const others = this.#kept.filter(({ kind }) => kind === frame.kind).length;
-      const max = frame.kind === "sample" ? keptSamples : keptEvents;
-      const oldest = others < max ? -1 : this.#kept.findIndex(({ kind }) => kind === frame.kind);
-      if (oldest >= 0) this.#kept.splice(oldest, 1);
-      this.#kept.push(frame);
+      const others = this.#retained.filter(({ kind }) => kind === frame.kind).length;
+      const max = frame.kind === "sample" ? retainedSamplesMax : retainedEventsMax;
+      const oldest = others < max ? -1 : this.#retained.findIndex(({ kind }) => kind === frame.kind);
+      if (oldest >= 0) this.#retained.splice(oldest, 1);
+      this.#retained.push(frame);
     } else {
       if (frame.kind === "status") this.#latest.delete("ended");
       this.#latest.set(frame.kind, frame);
@@ -144,18 +144,21 @@ export class LiveMarket {
     for (const listener of [...this.#observers, ...this.#listeners]) listener(frame);
   }
 
-  #showPast(): void {
-    const known = this.#kept.findLast((frame) => frame.kind === "events")?.at ?? 0;
+  #publishPastEvents(): void {
+    const known = this.#retained.findLast((frame) => frame.kind === "events")?.at ?? 0;
     const logged = readLoggedEvents(join(this.#options.directory, "logs"));
-    const events = this.describe(logged.filter(({ at }) => at > known)).slice(-pastEvents);
+    const events = this.describe(logged.filter(({ at }) => at > known)).slice(-pastEventsMax);
     if (events.length > 0) this.publish({ kind: "events", at: events.at(-1)?.at ?? 0, events });
   }
 
   /** Fills in the order rate for the unwatched period from a replica's database. Past latencies are not stored. */
-  #showPastRate(): void {
-    const known = this.#kept.findLast(({ kind }) => kind === "sample")?.at ?? 0;
+  #publishPastOrderRate(): void {
+    const known = this.#retained.findLast(({ kind }) => kind === "sample")?.at ?? 0;
     const now = Date.now();
-    const times = regularTimes(Math.max(known, now - keptSamples * statusEveryMs), now - 2 * statusEveryMs);
+    const times = evenlySpacedTimes(
+      Math.max(known, now - retainedSamplesMax * statusEveryMs),
+      now - 2 * statusEveryMs,
+    );
     const [counts = []] = countOrders(this.#options.directory, [times]) ?? [];
     for (const [i, { at, orders }] of counts.slice(1).entries()) {
       const ordersPerSecond = orders - (counts[i]?.orders ?? 0);
@@ -175,7 +178,7 @@ export class LiveMarket {
       await this.#watch(stop.signal, isFirst);
       if (stop.signal.aborted) return;
       if (!this.#latest.has("ended")) this.publish({ kind: "ended", at: Date.now() });
-      await sleep(againAfterMs, undefined, { signal: stop.signal, ref: false }).catch(() => undefined);
+      await sleep(reconnectIntervalMs, undefined, { signal: stop.signal, ref: false }).catch(() => undefined);
     }
   }
 
@@ -184,25 +187,27 @@ export class LiveMarket {
     const { directory } = this.#options;
     const timers: NodeJS.Timeout[] = [];
     try {
-      if (isFirst) this.#showPast();
+      if (isFirst) this.#publishPastEvents();
       const cluster = await askStatus(directory);
       if (stop.aborted) return;
       // The history of a stopped market does not change, so it is read again only now.
-      if (isFirst) this.#showPastRate();
-      else this.#showPast();
+      if (isFirst) this.#publishPastOrderRate();
+      else this.#publishPastEvents();
       const reader = this.#options.readEvents(cluster);
-      const flow = new OrderFlow();
-      const ask = this.#asker(flow);
-      await ask();
-      timers.push(setInterval(() => void ask(), statusEveryMs));
-      timers.push(setInterval(() => this.#show(reader.take(performance.now()), ask), eventsEveryMs));
+      const flow = new OrderRateMeter();
+      const pollStatus = this.#createStatusPoller(flow);
+      await pollStatus();
+      timers.push(setInterval(() => void pollStatus(), statusEveryMs));
+      timers.push(
+        setInterval(() => this.#publishEvents(reader.take(performance.now()), pollStatus), eventsEveryMs),
+      );
       await watchSupervisor(
         directory,
         (reply) => {
           if (reply.kind !== "event") return;
           const { at, process, event } = reply.event;
           if (event.kind === "entries-committed") {
-            flow.reported(event.orders, at);
+            flow.recordTotal(event.orders, at);
             this.commits.add(process, event.position, at);
           }
           reader.add(reply.event, performance.now());
@@ -216,23 +221,23 @@ export class LiveMarket {
     }
   }
 
-  #show(events: readonly ShownEvent[], ask: () => Promise<void>): void {
+  #publishEvents(events: readonly ShownEvent[], pollStatus: () => Promise<void>): void {
     if (events.length === 0) return;
     this.publish({ kind: "events", at: events.at(-1)?.at ?? Date.now(), events });
     // Show the new state at once, and not only at the next poll.
-    if (events.some(({ tone }) => tone !== "quiet")) void ask();
+    if (events.some(({ tone }) => tone !== "quiet")) void pollStatus();
   }
 
   /** Returns a function that publishes the status and, once in each period, a sample. */
-  #asker(flow: OrderFlow): () => Promise<void> {
-    const latency = new OrderLatency();
+  #createStatusPoller(flow: OrderRateMeter): () => Promise<void> {
+    const latency = new OrderLatencyMeter();
     let sampledAt = 0;
     let samples = 0;
-    let latencies: ReturnType<OrderLatency["take"]> = { p50Ms: null, p99Ms: null };
-    let isAsking = false;
+    let latencies: ReturnType<OrderLatencyMeter["take"]> = { p50Ms: null, p99Ms: null };
+    let isPolling = false;
     return async () => {
-      if (isAsking) return;
-      isAsking = true;
+      if (isPolling) return;
+      isPolling = true;
       try {
         const cluster = await askStatus(this.#options.directory);
         const at = Date.now();
@@ -240,7 +245,7 @@ export class LiveMarket {
         const replicas = cluster.processes.filter(
           ({ role, up, silent }) => role === "order" && up && !silent,
         );
-        for (const { orders } of replicas) if (orders !== undefined) flow.reported(orders, at);
+        for (const { orders } of replicas) if (orders !== undefined) flow.recordTotal(orders, at);
         if (at - sampledAt < statusEveryMs * 0.9) return;
         sampledAt = at;
         if (samples++ % metricsEverySamples === 0) {
@@ -250,7 +255,7 @@ export class LiveMarket {
       } catch {
         // The watcher notices when the supervisor has stopped.
       } finally {
-        isAsking = false;
+        isPolling = false;
       }
     };
   }

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isConsoleCall } from "./market-proxy.ts";
+import { isAllowedConsoleCall } from "./market-proxy.ts";
 
 test("the console forwards every call of the order page, but no call that manages access", () => {
   for (const action of ["cancel", "return", "refunds", "exchange", "fulfillments", "fulfillments/cancel"])
-    assert.ok(isConsoleCall("POST", `-/orders/7/${action}`, "stocks"), action);
-  assert.ok(isConsoleCall("PATCH", "-/orders/7", "stocks"));
+    assert.ok(isAllowedConsoleCall("POST", `-/orders/7/${action}`, "stocks"), action);
+  assert.ok(isAllowedConsoleCall("PATCH", "-/orders/7", "stocks"));
   for (const path of ["-/keys", "-/access", "-/orders/7/../../keys"])
-    for (const method of ["GET", "POST", "PATCH"]) assert.ok(!isConsoleCall(method, path, "stocks"), path);
+    for (const method of ["GET", "POST", "PATCH"])
+      assert.ok(!isAllowedConsoleCall(method, path, "stocks"), path);
 });

@@ -1,6 +1,6 @@
 /**
- * Passes requests of the page on to the market's API. The console knows the market's token, so it refuses what its own
- * rights do not include.
+ * Proxies the page's requests to the market's API. The console has the market's token, so it must itself refuse requests
+ * that exceed its rights.
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -11,9 +11,15 @@ import type { MarketRequest } from "../supervisor/control/running-market.ts";
 /** The market accepts files of this size for imports. */
 const bodyBytesMax = 64 * 1024 * 1024;
 /** The timeout for reads. A paused front-end accepts requests but never answers them. */
-const readMs = 5_000;
-const passedOn = ["content-type", "idempotency-key"] as const;
-const passedBack = ["content-type", "bazaar-position", "idempotency-key", "server-timing", "age"] as const;
+const readTimeoutMs = 5_000;
+const forwardedRequestHeaders = ["content-type", "idempotency-key"] as const;
+const forwardedResponseHeaders = [
+  "content-type",
+  "bazaar-position",
+  "idempotency-key",
+  "server-timing",
+  "age",
+] as const;
 
 export class BodyTooLarge extends Error {
   override readonly name = "BodyTooLarge";
@@ -30,7 +36,9 @@ export async function readBody(request: IncomingMessage): Promise<Buffer> {
     else chunks.push(chunk);
   }
   if (size > bodyBytesMax)
-    throw new BodyTooLarge(`This is larger than ${bodyBytesMax / 1024 ** 2} MiB. Split the file.`);
+    throw new BodyTooLarge(
+      `The request body is larger than ${bodyBytesMax / 1024 ** 2} MiB. Split the file.`,
+    );
   return Buffer.concat(chunks);
 }
 
@@ -52,7 +60,7 @@ const withoutHoldIds = (text: string): string => text.replaceAll(/"([0-9a-f]{8})
  * Whether this call is on the console's allowlist. The console's token could also manage keys, access and webhooks, and outside
  * `/api` some dialects place orders by GET. The list has complete routes, because a market's items may be called `keys`.
  */
-export function isConsoleCall(method: string | undefined, path: string, resource: string): boolean {
+export function isAllowedConsoleCall(method: string | undefined, path: string, resource: string): boolean {
   const calls: Readonly<Record<string, string>> = {
     GET: `(${resource}|(-/)?(orders|holds)|-/(items|sales|product-groups|to-ship))(/[^/]+)?|(-/)?changes|-/(caller|sale-warnings|item-defaults|locations|waiting-list(/offers)?|reports/sales|orders/\\d+/history)|cluster|leader|metrics`,
     POST: `(${resource}|-/items)(/import)?|(-/)?orders(/batch|/\\d+/(cancel|return|refunds(/reverse)?|exchange|fulfillments(/cancel|/tracking)?))?|holds(/[^/]+/confirm)?|-/(holds/release|to-ship/(import|\\d+/fulfillments(/cancel|/tracking)?)|waiting-list/remove|locations|transfers|sales(/[^/]+/(pause|resume|end))?)`,
@@ -64,40 +72,42 @@ export function isConsoleCall(method: string | undefined, path: string, resource
   return allowed !== undefined && new RegExp(`^/api/(${allowed})$`).test(pathname);
 }
 
-const isTable = (path: string): boolean => /[?&]format=csv\b/.test(path);
+const isCsvExport = (path: string): boolean => /[?&]format=csv\b/.test(path);
 
-/** Ends a read when the page no longer waits for it, or after `readMs`. Saving a large table may take longer. */
-function readLimit(path: string, response: ServerResponse): AbortSignal {
+/** Ends a read when the page no longer waits for it, or after `readTimeoutMs`. Saving a large table may take longer. */
+function readAbortSignal(path: string, response: ServerResponse): AbortSignal {
   const closed = new AbortController();
   response.once("close", () => closed.abort());
-  return isTable(path) ? closed.signal : AbortSignal.any([closed.signal, AbortSignal.timeout(readMs)]);
+  return isCsvExport(path)
+    ? closed.signal
+    : AbortSignal.any([closed.signal, AbortSignal.timeout(readTimeoutMs)]);
 }
 
-export interface PassOnOptions {
+export interface ProxyOptions {
   readonly hideHolds: boolean;
   /** Called for each order that the page places. */
   readonly placed: (order: TimedOrder) => void;
 }
 
 /** Forwards a request to the market. `path` is the API path, including the query string. */
-export async function passOn(
+export async function proxyToMarket(
   market: MarketRequest,
   path: string,
   request: IncomingMessage,
   response: ServerResponse,
-  { hideHolds, placed }: PassOnOptions,
+  { hideHolds, placed }: ProxyOptions,
 ): Promise<void> {
   const { method = "GET" } = request;
   const body = method === "GET" ? undefined : await readBody(request);
   const headers = new Headers();
-  for (const name of passedOn) {
+  for (const name of forwardedRequestHeaders) {
     const value = request.headers[name];
     if (typeof value === "string") headers.set(name, value);
   }
   const sentAt = Date.now();
   const started = performance.now();
-  const signal = method === "GET" ? readLimit(path, response) : undefined;
-  if (method === "GET" && isTable(path) && !/^(-\/)?changes/.test(path)) {
+  const signal = method === "GET" ? readAbortSignal(path, response) : undefined;
+  if (method === "GET" && isCsvExport(path) && !/^(-\/)?changes/.test(path)) {
     // Stream the export, which may not fit in memory. Only exports of stock movements contain hold ids.
     const reply = await market(path, { headers, ...(signal !== undefined && { signal }) });
     response.writeHead(reply.status, { "content-type": reply.headers.get("content-type") ?? "" });
@@ -109,7 +119,7 @@ export async function passOn(
     return [reply, Buffer.from(await reply.arrayBuffer())];
   };
   const [reply, content] = await ask().catch((error: unknown) => {
-    throw signal?.aborted ? new Error(`The market did not answer within ${readMs / 1_000} s.`) : error;
+    throw signal?.aborted ? new Error(`The market did not answer within ${readTimeoutMs / 1_000} s.`) : error;
   });
   // Unlike `reply.text()`, this keeps the byte order mark, by which spreadsheets recognise UTF-8.
   const text = hideHolds ? withoutHoldIds(content.toString()) : content.toString();
@@ -118,7 +128,7 @@ export async function passOn(
     const order = timedOrder(text, sentAt, tookMs);
     if (order !== undefined) placed(order);
   }
-  for (const name of passedBack) {
+  for (const name of forwardedResponseHeaders) {
     const value = reply.headers.get(name);
     if (value !== null) response.setHeader(name, value);
   }

@@ -3,7 +3,7 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type LogEntry, leaseHolders, type OrderTrace } from "../../ui/model/trace.ts";
 import { replayLog } from "../inspection/replayed-log.ts";
-import { filesOf } from "../inspection/replica-files.ts";
+import { replicaFilesOf } from "../inspection/replica-files.ts";
 import { readLoggedEvents } from "../supervisor/children/logged-events.ts";
 import { askStatus } from "../supervisor/control/control-client.ts";
 import type { MarketRequest } from "../supervisor/control/running-market.ts";
@@ -13,12 +13,12 @@ import type { LiveMarket } from "./live-market.ts";
 const searchedBytesMax = 48 * 1024 * 1024;
 
 /** The timeout for API calls. A paused front-end accepts requests but never answers them. */
-const answerMs = 5_000;
+const apiTimeoutMs = 5_000;
 
 /** An order's trace includes the events within this time before and after it. */
-const aroundMs = 1_500;
+const eventWindowMs = 1_500;
 
-interface Found {
+interface LogSearchResult {
   position?: number;
   entry?: LogEntry;
   cancelled?: LogEntry;
@@ -31,7 +31,7 @@ function logSize(directory: string): number {
 }
 
 /** Searches the most complete replica log for an order. Returns an explanation as a string if the search is not possible. */
-async function searchLog(directory: string, number: number): Promise<Found | string> {
+async function searchLog(directory: string, number: number): Promise<LogSearchResult | string> {
   const { engine, processes } = await askStatus(directory);
   if (engine === "course") return "The published protocol keeps no log that could be searched.";
   if (engine !== "embedded")
@@ -41,11 +41,11 @@ async function searchLog(directory: string, number: number): Promise<Found | str
       return role === "order" && commitIndex !== undefined ? [{ name, commitIndex }] : [];
     })
     .sort((a, b) => b.commitIndex - a.commitIndex);
-  if (best === undefined) return "No order replica runs, so there is no log to read.";
-  const files = filesOf(directory, best.name);
+  if (best === undefined) return "No order replica is running, so there is no log to read.";
+  const files = replicaFilesOf(directory, best.name);
   if (logSize(files.directory) > searchedBytesMax)
-    return `The log is long. Find the order with the command \`log show ${best.name}\`.`;
-  const found: Found = { repeats: 0 };
+    return `The log is too large to search here. Find the order with the command \`log show ${best.name}\`.`;
+  const found: LogSearchResult = { repeats: 0 };
   let isComplete = false;
   await replayLog(files, best.commitIndex, ({ index, term, batch, replies, committed }) => {
     if (index === 1) isComplete = true;
@@ -62,9 +62,7 @@ async function searchLog(directory: string, number: number): Promise<Found | str
     }
     return isComplete && committed;
   });
-  return isComplete
-    ? found
-    : "The log no longer has its beginning, so entries cannot be found by their order.";
+  return isComplete ? found : "The log was compacted, so the entry of an order cannot be found.";
 }
 
 /** Throws an `Error` with a message for the user. */
@@ -74,18 +72,19 @@ export async function traceOrder(
   live: LiveMarket,
   number: number,
 ): Promise<OrderTrace> {
-  const reply = await market(`orders/${number}`, { signal: AbortSignal.timeout(answerMs) });
+  const reply = await market(`orders/${number}`, { signal: AbortSignal.timeout(apiTimeoutMs) });
   const body = (await reply.json()) as { data?: { at: string; status: string }; error?: { message: string } };
   if (body.data === undefined) throw new Error(body.error?.message ?? "The market did not answer.");
   const log = await searchLog(directory, number);
-  const found: Found & { unknown?: string } = typeof log === "string" ? { repeats: 0, unknown: log } : log;
+  const found: LogSearchResult & { unknown?: string } =
+    typeof log === "string" ? { repeats: 0, unknown: log } : log;
   // The reply about a cancelled order has the position of its cancellation.
   const shown = body.data.status === "cancelled" ? undefined : Number(reply.headers.get("bazaar-position"));
   const position = found.position ?? shown;
-  const timing = live.orderTimed(number);
+  const timing = live.orderTiming(number);
   const appended = found.entry?.at ?? Date.parse(body.data.at);
-  const from = (timing?.sentAt ?? appended) - aroundMs;
-  const to = (timing === undefined ? appended : timing.sentAt + timing.tookMs) + aroundMs;
+  const from = (timing?.sentAt ?? appended) - eventWindowMs;
+  const to = (timing === undefined ? appended : timing.sentAt + timing.tookMs) + eventWindowMs;
   const past = readLoggedEvents(join(directory, "logs"));
   const isLeader = ({ event }: (typeof past)[number], term: number): boolean =>
     event.kind === "state-changed" && event.state === "leader" && event.term === term;
@@ -98,7 +97,7 @@ export async function traceOrder(
     ...(leader !== undefined && { leader }),
     holders: leader === undefined ? [] : leaseHolders(past, leader, appended),
     ...(timing !== undefined && { timing }),
-    replicas: position === undefined ? [] : live.commits.of(position),
+    replicas: position === undefined ? [] : live.commits.timesOf(position),
     events: live.describe(past.filter(({ at }) => at >= from && at <= to)),
   };
 }

@@ -1,27 +1,27 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { OrderFlow, OrderLatency } from "./samples.ts";
+import { OrderLatencyMeter, OrderRateMeter } from "./samples.ts";
 
 test("the order rate comes from the replicas' reports, and is unknown without a report", () => {
-  const flow = new OrderFlow();
-  flow.reported(100, 1_000);
+  const flow = new OrderRateMeter();
+  flow.recordTotal(100, 1_000);
   assert.equal(flow.take(1_000, true).ordersPerSecond, null, "one report gives no rate");
-  flow.reported(150, 1_900);
+  flow.recordTotal(150, 1_900);
   assert.equal(flow.take(2_000, true).ordersPerSecond, 50);
   assert.equal(flow.take(3_000, true).ordersPerSecond, 0);
   assert.equal(flow.take(4_000, false).ordersPerSecond, null);
 });
 
 test("a pause counts as a gap only while orders arrive steadily", () => {
-  const flow = new OrderFlow();
-  flow.reported(1, 0);
+  const flow = new OrderRateMeter();
+  flow.recordTotal(1, 0);
   flow.take(0, true);
-  flow.reported(2, 900);
+  flow.recordTotal(2, 900);
   assert.equal(flow.take(1_000, true).gapMs, null, "a single order");
-  for (let i = 0; i < 20; i++) flow.reported(3 + i, 1_000 + i * 50);
+  for (let i = 0; i < 20; i++) flow.recordTotal(3 + i, 1_000 + i * 50);
   assert.equal(flow.take(2_000, true).gapMs, null, "they have just begun");
   assert.equal(flow.take(3_000, true).gapMs, null, "the pause has not ended");
-  flow.reported(40, 3_450);
+  flow.recordTotal(40, 3_450);
   assert.equal(flow.take(4_000, true).gapMs, 1_500);
 });
 
@@ -34,7 +34,7 @@ const page = (counts: readonly number[]): string =>
     .join("\n");
 
 test("latencies are computed from the difference between two metrics scrapes, even across a restart", () => {
-  const latency = new OrderLatency();
+  const latency = new OrderLatencyMeter();
   const unknown = { p50Ms: null, p99Ms: null };
   assert.deepEqual(latency.take(page([5, 5, 5, 5])), unknown);
   assert.deepEqual(latency.take(page([5, 105, 105, 105])), { p50Ms: 5.5, p99Ms: 9.91 });

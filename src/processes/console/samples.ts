@@ -9,7 +9,7 @@ import type { Sample } from "../../ui/model/frames.ts";
 /** Below this rate (orders a second), a pause between two orders says nothing about the market. */
 const steadyRate = 5;
 
-export class OrderFlow {
+export class OrderRateMeter {
   /** The number of all orders, as last reported. */
   #total: number | undefined;
   #totalBefore: number | undefined;
@@ -19,7 +19,7 @@ export class OrderFlow {
   #rateBefore = 0;
 
   /** Records the total number of orders that a replica reported at `at`, in Unix milliseconds. */
-  reported(orders: number, at: number): void {
+  recordTotal(orders: number, at: number): void {
     if (this.#total !== undefined && orders <= this.#total) return;
     if (this.#lastAt !== undefined) this.#gapMs = Math.max(this.#gapMs, at - this.#lastAt);
     this.#total = orders;
@@ -47,13 +47,13 @@ export class OrderFlow {
 /** The cumulative counts of one histogram by upper bound in milliseconds, ascending. */
 type Buckets = ReadonlyMap<number, number>;
 
-const orderRoute = /^bazaar_http_request_duration_seconds_bucket\{(.*)\} (\d+)$/;
+const durationBucketPattern = /^bazaar_http_request_duration_seconds_bucket\{(.*)\} (\d+)$/;
 
 /** The histograms for orders in a page of `/metrics`, by process. */
 function orderBuckets(metrics: string): ReadonlyMap<string, Buckets> {
   const found = new Map<string, Map<number, number>>();
   for (const line of metrics.split("\n")) {
-    const [, labels = "", count = ""] = orderRoute.exec(line) ?? [];
+    const [, labels = "", count = ""] = durationBucketPattern.exec(line) ?? [];
     if (!labels.includes('route="POST /orders"')) continue;
     const process = /process="([^"]+)"/.exec(labels)?.[1] ?? "";
     const le = /(?:^|,)le="([^"]+)"/.exec(labels)?.[1] ?? "";
@@ -80,7 +80,7 @@ function percentile(counts: readonly (readonly [number, number])[], share: numbe
 }
 
 /** The latencies of orders between two pages of `/metrics`. */
-export class OrderLatency {
+export class OrderLatencyMeter {
   #before: ReadonlyMap<string, Buckets> | undefined;
 
   /** Returns the latencies since the previous call. `metrics` is `undefined` if the market did not answer; then there are none. */

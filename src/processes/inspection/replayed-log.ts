@@ -32,20 +32,20 @@ export interface ReplayedEntry {
 /** Applies entries to a market in memory and keeps the rows that later entries need. */
 class Replay {
   readonly #market: Market = emptyMarket();
-  readonly #known: StoredRowCache;
+  readonly #rowCache: StoredRowCache;
   /** The last entry that can be applied: the rows that later entries read were not collected. */
   readonly through: number;
 
   /** `needed` lists the rows that the entries up to `through` read. */
   constructor(needed: NeededRows, through: number) {
-    this.#known = new StoredRowCache(schema, needed);
+    this.#rowCache = new StoredRowCache(schema, needed);
     this.through = through;
   }
 
   /** Call this for every entry in order, beginning with the first. */
   apply(batch: Batch<Command>): readonly Reply[] {
-    const { replies, rows } = apply(this.#market, batch, this.#known);
-    this.#known.remember(rows);
+    const { replies, rows } = apply(this.#market, batch, this.#rowCache);
+    this.#rowCache.remember(rows);
     return replies;
   }
 }

@@ -17,7 +17,7 @@ export interface ReplicaFiles {
 }
 
 /** An election or a leadership transfer takes less than this. */
-const leaderWithinMs = 2_000;
+const leaderTimeoutMs = 2_000;
 /**
  * How long the database may lag behind a running replica: normally a fraction of a second, longer if its disk is full
  * or slow.
@@ -29,16 +29,16 @@ const failure = (message: string, ...advice: string[]): CommandFailure =>
   new CommandFailure(exitCodes.failure, message, advice);
 
 /** The name of a replica. `leader` stands for the current leader; during an election this waits for the next one. */
-export async function replicaNamed(data: string, given: string): Promise<string> {
+export async function resolveReplicaName(data: string, given: string): Promise<string> {
   if (given !== "leader") return given;
-  const times = { withinMs: leaderWithinMs, everyMs: pollMs };
+  const times = { withinMs: leaderTimeoutMs, everyMs: pollMs };
   const leader = await poll(times, async () => (await askStatus(data)).leader ?? undefined);
   if (leader !== undefined) return leader;
   throw failure("There is no leader at the moment. Try again, or name a replica.");
 }
 
 /** The files of the replica with this name. Throws `NotRunning` or `CommandFailure` if there are none. */
-export function filesOf(data: string, name: string): ReplicaFiles {
+export function replicaFilesOf(data: string, name: string): ReplicaFiles {
   const directory = resolve(data);
   const parsed = readClusterFile(directory);
   if (parsed === undefined) throw new NotRunning(`There is no Bazaar data directory at ${directory}.`);
@@ -69,13 +69,13 @@ export function allReplicaFiles(data: string): readonly ReplicaFiles[] {
 }
 
 /** Whether `data` has a market with the embedded log, and therefore all of that market's replicas. */
-export function keepsOwnLog(data: string): boolean {
+export function usesEmbeddedLog(data: string): boolean {
   const parsed = readClusterFile(resolve(data));
   return parsed?.kind === "valid" && parsed.file.engine === "embedded";
 }
 
 /** The status of the replica; `undefined` if it or the supervisor does not run. */
-export async function runningReplica(
+export async function runningReplicaStatus(
   data: string,
   name: string,
 ): Promise<ClusterStatus["processes"][number] | undefined> {
@@ -92,9 +92,13 @@ export async function runningReplica(
  * Opens the replica's database. If the replica is running, first waits until the database includes position `through`,
  * which defaults to everything that the replica has applied.
  */
-export async function databaseThrough(data: string, name: string, through?: number): Promise<ReadOnlyView> {
-  const { directory } = filesOf(data, name);
-  const running = await runningReplica(data, name);
+export async function openDatabaseAtPosition(
+  data: string,
+  name: string,
+  through?: number,
+): Promise<ReadOnlyView> {
+  const { directory } = replicaFilesOf(data, name);
+  const running = await runningReplicaStatus(data, name);
   const requested = through ?? running?.position ?? 0;
   const until = performance.now() + (running === undefined ? 0 : databaseLagMs);
   for (;;) {
@@ -114,6 +118,6 @@ export async function databaseThrough(data: string, name: string, through?: numb
     }
     await sleep(pollMs);
     // An idle replica writes its last ticks when it is asked for its status.
-    await runningReplica(data, name);
+    await runningReplicaStatus(data, name);
   }
 }

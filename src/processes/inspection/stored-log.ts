@@ -10,38 +10,38 @@ import { readLog } from "../../replication/wal/log-reader.ts";
 import type { ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
 import type { ReplicaFiles } from "./replica-files.ts";
 
-const beginning: EntryId = { index: logIndex(0), term: term(0) };
+const logStart: EntryId = { index: logIndex(0), term: term(0) };
 
 /** The market and the archive see a change of members as an empty entry. */
 const asApplied = (entry: Entry): Entry =>
   entry.kind === "membership" ? { ...entry, payload: new Uint8Array(0) } : entry;
 
-export function logInFiles({ directory, identity }: ReplicaFiles): ReadStoredLog {
+export function fileLogReader({ directory, identity }: ReplicaFiles): ReadStoredLog {
   return (from, each) =>
     readLog(join(directory, "log"), identity, (entry) => each(asApplied(entry)), from).catch(
       (error: unknown) => {
-        if (error instanceof WalDamaged || systemCode(error) !== undefined) return beginning;
+        if (error instanceof WalDamaged || systemCode(error) !== undefined) return logStart;
         throw error;
       },
     );
 }
 
 /** Reads reject with `CommandFailure` if the engine cannot be reached. */
-export function logOnEngine(url: string): ReadStoredLog {
+export function engineLogReader(url: string): ReadStoredLog {
   return async (from, each) => {
     const { withEngine } = await import("../supervisor/hosts/shared-market.ts");
     let next = from;
     return await withEngine(url, async (engine) => {
-      const { base = beginning, last = 0 } = (await engine.read()) ?? {};
+      const { base = logStart, last = 0 } = (await engine.read()) ?? {};
       for (next = Math.max(next, base.index + 1); next <= last; ) {
-        const wanted = next;
+        const firstRequested = next;
         for (const chunk of await engine.chunks(logIndex(next - 1), engineLimits.readBytes)) {
           if (chunk.first > next) break;
           for (const payload of chunk.payloads.slice(next - chunk.first))
             if (!each({ index: logIndex(next++), term: chunk.term, payload })) return base;
         }
         // This engine node lags, or the leader has just trimmed the entry. `withEngine` retries after the error.
-        if (next === wanted) throw new Error(`the engine does not show entry ${next}`);
+        if (next === firstRequested) throw new Error(`the engine did not return entry ${next}`);
       }
       return base;
     });

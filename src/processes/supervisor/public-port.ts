@@ -20,7 +20,7 @@ import type { Address } from "../../lib/net/address.ts";
 import { connectionLimitFor } from "../../lib/net/connection-limit.ts";
 import { listen, portOf } from "../../lib/net/server-socket.ts";
 import type { ConnectionTarget } from "./children/connection-target.ts";
-import { publicPortRefusal } from "./children/port-refusal.ts";
+import { publicPortFailure } from "./children/public-port-failure.ts";
 
 const pingEveryMs = 50;
 /**
@@ -45,7 +45,7 @@ interface PublicPortLimits {
 const publicPortLimits: PublicPortLimits = { waiting: 1_024, waitMs: 2_000 };
 
 /** The limits of a supervisor with this limit on open files. */
-export function limitsWithin(openFilesMax: number | undefined): PublicPortLimits {
+export function limitsForOpenFiles(openFilesMax: number | undefined): PublicPortLimits {
   const waiting = connectionLimitFor(openFilesMax, reservedFiles, publicPortLimits.waiting);
   return { ...publicPortLimits, waiting };
 }
@@ -56,7 +56,7 @@ export type Target = Pick<
   "onResponse" | "ping" | "isResponsive" | "isFull" | "busySinceMs" | "send"
 >;
 
-interface Waiting {
+interface WaitingConnection {
   readonly socket: Socket;
   readonly untilMs: number;
 }
@@ -68,7 +68,7 @@ export class PublicPort {
   /** The index of the next target. */
   #turn = 0;
   /** The connections that wait for a front-end, oldest first. */
-  #waiting: Waiting[] = [];
+  #waiting: WaitingConnection[] = [];
   #pings: NodeJS.Timeout | undefined;
   #turnTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -87,7 +87,7 @@ export class PublicPort {
       // The kernel's accept queue has the same capacity. A client that finds this queue full retries only after a second.
       await listen(server, { ...address, backlog: limits.waiting }).catch((error: Error) => {
         port.close();
-        throw publicPortRefusal(address.host, address.port, systemCode(error) ?? error.message);
+        throw publicPortFailure(address.host, address.port, systemCode(error) ?? error.message);
       });
     }
     return port;
@@ -175,7 +175,7 @@ export class PublicPort {
     }, afterMs);
   }
 
-  async #send(connection: Waiting, target: Target): Promise<void> {
+  async #send(connection: WaitingConnection, target: Target): Promise<void> {
     const outcome = await target.send(connection.socket);
     if (outcome === "not-taken" && !this.#isClosed) this.#waiting.unshift(connection);
     else if (outcome !== "moved") connection.socket.destroy();

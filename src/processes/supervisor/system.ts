@@ -19,42 +19,42 @@ import {
   configsOf,
   type Layout,
   type LayoutOptions,
-  layOut,
-  layOutReplica,
+  planLayout,
+  planReplica,
 } from "./children/layout.ts";
 import { openFilesMax } from "./children/open-files.ts";
-import { requirePublicPort } from "./children/port-refusal.ts";
+import { requirePublicPort } from "./children/public-port-failure.ts";
 import { Supervisor } from "./children/supervisor.ts";
 import { ControlServer } from "./control/control-server.ts";
-import { rememberedToken, rememberToken, settleTokens } from "./data-directory/access-token.ts";
+import { resolveTokens, storedTokenHash, storeTokenHash } from "./data-directory/access-token.ts";
 import { type HostIdentity, replicasOf } from "./data-directory/cluster-file.ts";
 import {
   bootstrapFileOf,
+  containsCluster,
   createCluster,
-  holdsCluster,
+  type FileWriters,
   isBeingRestored,
   joinCluster,
   type OpenedCluster,
   prepareDirectory,
   type RequestedCluster,
   readCluster,
-  refuseInterrupted,
+  refuseInterruptedCreation,
   replicaIds,
-  type SystemFormats,
   warmUpFolder,
 } from "./data-directory/data-directory.ts";
+import { lockDataDirectory, waitForEarlierProcesses } from "./data-directory/data-directory-lock.ts";
 import { DiskMonitor, diskSamples, measureDisk } from "./data-directory/disk-usage.ts";
 import { HighestPosition, newHostPosition } from "./data-directory/highest-position.ts";
 import { chooseSocket, removeSupervisorFile, writeSupervisorFile } from "./data-directory/supervisor-file.ts";
-import { lockSystem, waitForEarlierProcesses } from "./data-directory/system-lock.ts";
 import { HostGroup } from "./hosts/host-group.ts";
 import type { FirstStart, HostSetup } from "./hosts/host-setup.ts";
-import { limitsWithin, PublicPort } from "./public-port.ts";
+import { limitsForOpenFiles, PublicPort } from "./public-port.ts";
 import { type ControlledMarket, handleControlRequest } from "./requests/control-requests.ts";
 import { ReplicaChanges, removeUnfinishedReplicas } from "./requests/replica-changes.ts";
 import { StoreRepair } from "./requests/store-repair.ts";
 
-export interface SystemOptions extends LayoutOptions, SystemFormats {
+export interface SystemOptions extends LayoutOptions, FileWriters {
   readonly requested: Omit<RequestedCluster, "engine">;
   /** The market of a new cluster if none is requested. */
   readonly defaultMarket: MarketDefinition;
@@ -62,7 +62,7 @@ export interface SystemOptions extends LayoutOptions, SystemFormats {
    * Throws if the flags do not fit this market, which may be the one in the data directory. Called before anything is
    * started.
    */
-  readonly requireServes: (market: MarketDefinition) => void;
+  readonly requireMarketFitsFlags: (market: MarketDefinition) => void;
   /** Called under the lock if this host is about to create the market `name`. It may throw, or restore a market instead. */
   readonly beforeCreation: (name: string, host: HostIdentity | undefined) => Promise<void>;
   /** Called under the lock before this host starts or joins an existing market. No local replica runs yet. It may throw. */
@@ -163,20 +163,20 @@ interface Startup {
  */
 export async function startSystem(options: SystemOptions, down: () => Promise<void>): Promise<RunningSystem> {
   const { directory, requested, defaultMarket, hosts } = options;
-  if (!holdsCluster(directory)) {
+  if (!containsCluster(directory)) {
     // A refusal leaves no files behind, not even a lock. For an existing cluster the lock is checked first, because the
     // market that holds it may be the one that uses the port.
-    options.requireServes(requested.market ?? defaultMarket);
+    options.requireMarketFitsFlags(requested.market ?? defaultMarket);
     await requirePublicPort(options.host, options.port);
   }
   if (!(options.restores && isBeingRestored(directory))) prepareDirectory(directory);
-  const resources = new SystemResources(options, await lockSystem(directory));
+  const resources = new SystemResources(options, await lockDataDirectory(directory));
   try {
     const plan = await planCluster(options);
     const outside = plan.host && (await hosts?.outside(plan.host, plan.secret));
-    const withOutside = { ...options, outside };
-    const layout = await layOut(withOutside, plan.ids);
-    return await launchMarket({ options: withOutside, plan, layout, resources }, down);
+    const optionsWithAddress = { ...options, outside };
+    const layout = await planLayout(optionsWithAddress, plan.ids);
+    return await launchMarket({ options: optionsWithAddress, plan, layout, resources }, down);
   } catch (error) {
     resources.supervisor?.killAll();
     await resources.stop();
@@ -191,13 +191,13 @@ async function planCluster(options: SystemOptions): Promise<ClusterPlan> {
   let found = readCluster(directory, { ...requested, engine });
   const firstStart = found === undefined ? await hosts?.begin() : undefined;
   if (found === undefined && firstStart?.shared === undefined) {
-    if (requested.market === undefined) refuseInterrupted(directory, defaultMarket);
+    if (requested.market === undefined) refuseInterruptedCreation(directory, defaultMarket);
     await options.beforeCreation((requested.market ?? defaultMarket).name, firstStart?.host);
     found = readCluster(directory, { ...requested, engine });
   }
   const existing = found && { ...found, file: removeUnfinishedReplicas(directory, found.file) };
   const market = (existing?.file ?? firstStart?.shared)?.market ?? requested.market ?? defaultMarket;
-  options.requireServes(market);
+  options.requireMarketFitsFlags(market);
   const count = requested.orders ?? (firstStart?.shared === undefined ? defaultOrders : 1);
   const host = existing?.file.host ?? firstStart?.host;
   const ids = existing ? replicasOf(existing.file).map(({ id }) => id) : replicaIds(count, host);
@@ -237,12 +237,12 @@ async function launchMarket(startup: Startup, down: () => Promise<void>): Promis
     ...opened,
     bootstrapFile: bootstrapFileOf(directory, opened.file, options.writeBootstrapFile),
     localToken,
-    ...settleTokens(directory, options.host, options.forgetsToken),
+    ...resolveTokens(directory, options.host, options.forgetsToken),
   };
   // Front-ends of older versions accept only the market's token, so the subcommands must send that one.
   if (cluster.tokenFile !== undefined && cluster.token !== undefined)
     recordSupervisor(startup, control, url, cluster.token);
-  const tokenHash = rememberedToken(directory);
+  const tokenHash = storedTokenHash(directory);
   if (tokenHash !== undefined || options.forgetsToken) await options.hosts?.shareToken(tokenHash);
 
   supervisor.configure(configsOf(options, layout, cluster, resources.group?.orders));
@@ -260,7 +260,9 @@ async function openPublicPort({
     ...(frontends.length > 1 ? [publicAddress] : []),
     ...(plainAddress ? [plainAddress] : []),
   ];
-  return addresses.length > 0 ? await PublicPort.open(addresses, limitsWithin(openFilesMax())) : undefined;
+  return addresses.length > 0
+    ? await PublicPort.open(addresses, limitsForOpenFiles(openFilesMax()))
+    : undefined;
 }
 
 /** Spawns the processes, which then wait for their configuration. */
@@ -348,7 +350,7 @@ async function openCluster({ options, plan }: Startup, supervisor: Supervisor): 
       ? await joinCluster(directory, shared, { orders: ids.length, secret, host }, options)
       : await createCluster(directory, market, { orders: ids.length, secret }, engine, options, external));
   if (shared !== undefined) supervisor.reached(newHostPosition);
-  if (firstStart?.tokenHash !== undefined) rememberToken(directory, firstStart.tokenHash);
+  if (firstStart?.tokenHash !== undefined) storeTokenHash(directory, firstStart.tokenHash);
   await hosts?.claim(opened);
   return opened;
 }
@@ -388,9 +390,9 @@ function resumeReplicaChanges(
     supervisor,
     file: cluster.file,
     orders: layout.orders,
-    keepLog: engine === "embedded",
+    usesEmbeddedLog: engine === "embedded",
     format: options.format,
-    layOut: (id, orders) => layOutReplica(options, layout, cluster, id, orders),
+    layOut: (id, orders) => planReplica(options, layout, cluster, id, orders),
   });
   resources.replicas.resume();
 }

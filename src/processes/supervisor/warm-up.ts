@@ -14,48 +14,49 @@ import { present } from "../../lib/assert.ts";
 import { internalHost } from "../../lib/net/port-blocks.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { ProcessConfig } from "../../protocol/process.ts";
-import { configsOf, type LayoutOptions, layOut, type RunShape } from "./children/layout.ts";
+import { configsOf, type LayoutOptions, planLayout, type RunSettings } from "./children/layout.ts";
 import type { Supervisor } from "./children/supervisor.ts";
-import { createCluster, type SystemFormats, warmUpFolder } from "./data-directory/data-directory.ts";
-import { isDiskShort, measureDisk } from "./data-directory/disk-usage.ts";
+import { createCluster, type FileWriters, warmUpFolder } from "./data-directory/data-directory.ts";
+import { isDiskSpaceLow, measureDisk } from "./data-directory/disk-usage.ts";
 
-const load = { orders: 20_000, clients: 16, items: 100, withinMs: 60_000 } as const;
+const warmUpLoad = { orders: 20_000, clients: 16, items: 100, withinMs: 60_000 } as const;
 /** The warm-up ends if the real market has applied commands at this average rate since the warm-up began. */
 const busyCommandsPerSecond = 50;
-const answerWithinMs = 30_000;
+const responseTimeoutMs = 30_000;
 
-export interface WarmUpOptions extends Pick<SystemFormats, "format"> {
+export interface WarmUpOptions extends Pick<FileWriters, "format"> {
   /** The market's data directory. */
   readonly directory: string;
-  readonly shape: RunShape;
+  readonly runSettings: RunSettings;
   readonly output: LayoutOptions["output"];
   readonly isStopping: () => boolean;
 }
 
-const market: MarketDefinition = {
+const scratchMarket: MarketDefinition = {
   name: "warm-up",
   resource: "stocks",
   currency: "USD",
   sides: ["buy"],
-  items: Array.from({ length: load.items }, (_, i) => ({
+  items: Array.from({ length: warmUpLoad.items }, (_, i) => ({
     name: `item ${i}`,
     priceMinor: 100 + i,
-    quantity: load.orders,
+    quantity: warmUpLoad.orders,
   })),
 };
 
 /** Resolves to the number of scratch orders. Rejects with the reason if it ends early. In both cases it removes its files. */
 export async function warmUp(supervisor: Supervisor, given: WarmUpOptions): Promise<number> {
-  if (isDiskShort(await measureDisk(given.directory))) throw new Error("the disk has too little free space");
+  if (isDiskSpaceLow(await measureDisk(given.directory)))
+    throw new Error("the disk has too little free space");
   const directory = join(given.directory, warmUpFolder);
   const removal = { recursive: true, force: true, maxRetries: 3 };
   const removeAtExit = (): void => rmSync(directory, removal);
   process.once("exit", removeAtExit);
-  const sold = sell(supervisor, { ...given, directory });
+  const sold = runScratchMarket(supervisor, { ...given, directory });
   await Promise.allSettled([sold]);
   const failures: string[] = [];
   for (const each of supervisor.processes.toReversed()) {
-    const error = await each.stopScratch(answerWithinMs);
+    const error = await each.stopScratch(responseTimeoutMs);
     if (error !== undefined) failures.push(`${each.name}: ${error}`);
   }
   await rm(directory, removal);
@@ -65,13 +66,13 @@ export async function warmUp(supervisor: Supervisor, given: WarmUpOptions): Prom
 }
 
 /** Starts the scratch market in `given.directory`, and places its orders. */
-async function sell(supervisor: Supervisor, given: WarmUpOptions): Promise<number> {
+async function runScratchMarket(supervisor: Supervisor, given: WarmUpOptions): Promise<number> {
   const inRole = (role: string) => supervisor.processes.filter((each) => each.role === role);
   const token = randomUUID();
   const configs = await createScratch(given, inRole("order").length, token);
   for (const config of configs) {
     const host = present(inRole(config.role)[config.id - 1], "a process for each role");
-    const answer = await host.ask("scratch", { config }, answerWithinMs);
+    const answer = await host.ask("scratch", { config }, responseTimeoutMs);
     if (answer === undefined || answer.error !== undefined)
       throw new Error(`${host.name}: ${answer?.error ?? "no answer"}`);
   }
@@ -84,7 +85,7 @@ async function sell(supervisor: Supervisor, given: WarmUpOptions): Promise<numbe
     if (given.isStopping()) throw new Error("the market is stopping");
     const seconds = Math.ceil((performance.now() - beganMs) / 1_000);
     if (highestPosition.value > position + seconds * busyCommandsPerSecond)
-      throw new Error("real orders need the processor");
+      throw new Error("real orders are arriving and need the CPU");
   });
 }
 
@@ -97,21 +98,21 @@ async function createScratch(
   const { directory, output } = given;
   // Other users of this machine can reach the port, and must not place orders in these processes.
   const access = { settings: { access: "private" }, allowedOrigins: [] };
-  const shape = { ...given.shape, ...access, archive: undefined, dialect: undefined };
+  const runSettings = { ...given.runSettings, ...access, archive: undefined, dialect: undefined };
   const options: LayoutOptions = {
     directory,
     host: internalHost,
     port: 0,
     engine: "embedded",
-    shape,
+    runSettings,
     output,
   };
   const secret = randomBytes(32).toString("hex");
   // The scratch market needs no bootstrap file: it is small enough to be sent in the replicas' configuration.
   const formats = { ...given, writeBootstrapFile: () => {} };
   mkdirSync(directory, { mode: 0o700 });
-  const cluster = await createCluster(directory, market, { orders, secret }, "embedded", formats);
-  const layout = await layOut(
+  const cluster = await createCluster(directory, scratchMarket, { orders, secret }, "embedded", formats);
+  const layout = await planLayout(
     options,
     Array.from({ length: orders }, (_, i) => i + 1),
   );
@@ -129,7 +130,7 @@ async function placeOrders(
   beforeOrder: () => void,
 ): Promise<number> {
   const agent = new Agent({ keepAlive: true });
-  const endMs = performance.now() + load.withinMs;
+  const endMs = performance.now() + warmUpLoad.withinMs;
   let placed = 0;
   const shop = async (port: number | undefined): Promise<void> => {
     const send = async (path: string, body?: object): Promise<string> => {
@@ -141,7 +142,7 @@ async function placeOrders(
         agent,
         method: body ? "POST" : "GET",
         headers: { ...headers, authorization: `Bearer ${token}` },
-        timeout: answerWithinMs,
+        timeout: responseTimeoutMs,
       });
       sent
         .on("timeout", () => sent.destroy())
@@ -152,10 +153,10 @@ async function placeOrders(
       if (response.statusCode !== 200) throw new Error(reply);
       return reply;
     };
-    while (placed < load.orders && performance.now() < endMs) {
+    while (placed < warmUpLoad.orders && performance.now() < endMs) {
       beforeOrder();
       const number = placed++;
-      const item = number % load.items;
+      const item = number % warmUpLoad.items;
       const units =
         number % 3 === 0 ? { name: `item ${item}`, quantity: 1 } : { lines: [{ id: item + 1, quantity: 1 }] };
       const order = { ...units, customer: `customer-${number}` };
@@ -167,7 +168,7 @@ async function placeOrders(
     }
   };
   try {
-    await Promise.all(Array.from({ length: load.clients }, (_, i) => shop(ports[i % ports.length])));
+    await Promise.all(Array.from({ length: warmUpLoad.clients }, (_, i) => shop(ports[i % ports.length])));
     return placed;
   } finally {
     agent.destroy();

@@ -1,5 +1,6 @@
 /** Faults that the console can cause, and how to type them as commands. */
 
+/** `verb` is the action. Most of these are passed on as control requests, whose wire format has this field name. */
 export type FaultRequest =
   /** `name`: a process, or a group such as `leader`. */
   | { readonly verb: "kill"; readonly name: string; readonly stayDown: boolean }

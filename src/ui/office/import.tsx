@@ -93,7 +93,7 @@ function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<
       />
       {problemCount > 0 && (
         <p role="alert">
-          Nothing can be imported until the problems are mended, in the file or by the choices above.
+          Nothing can be imported until the problems are fixed, in the file or by the choices above.
         </p>
       )}
       {keptStocks > 0 && (

@@ -12,7 +12,7 @@ import { assert } from "../../../lib/assert.ts";
 import type { Child } from "./child.ts";
 
 /** A front-end that has not responded for this long gets no connections. */
-const respondedWithinMs = 200;
+const unresponsiveAfterMs = 200;
 
 export type SendOutcome = "taken" | "moved" | "not-taken";
 
@@ -28,7 +28,7 @@ export class ConnectionTarget {
   #respondedAt = Number.NEGATIVE_INFINITY;
   #isFull = false;
   /** One ping at a time: more of them would pile up in the channel of a paused process. */
-  #isPinged = false;
+  #isPingPending = false;
   #transfer: Transfer | undefined;
   #listener: () => void = () => undefined;
 
@@ -46,20 +46,20 @@ export class ConnectionTarget {
   attach(child: Child): void {
     this.#child = child;
     this.#respondedAt = Number.NEGATIVE_INFINITY;
-    this.#isPinged = false;
+    this.#isPingPending = false;
     // "close" comes after the last message of the process, unlike "exit". "disconnect" is not emitted during a transfer.
     child.once("close", () => this.#failed(child));
   }
 
   ping(hasBacklog = false): void {
-    if (this.#isPinged || !this.#isReady() || this.#child?.connected !== true) return;
-    this.#isPinged = true;
+    if (this.#isPingPending || !this.#isReady() || this.#child?.connected !== true) return;
+    this.#isPingPending = true;
     this.#child.send({ kind: "ping", ...(hasBacklog && { hasBacklog }) }, undefined, {}, () => undefined);
   }
 
   /** Call this when the process has sent `pong` or `ready`. */
   responded(isFull = false): void {
-    this.#isPinged = false;
+    this.#isPingPending = false;
     this.#isFull = isFull;
     this.#respondedAt = performance.now();
     this.#listener();
@@ -83,7 +83,7 @@ export class ConnectionTarget {
   /** Whether the front-end is ready and responds. */
   isResponsive(nowMs: number): boolean {
     return (
-      nowMs - this.#respondedAt <= respondedWithinMs && this.#isReady() && this.#child?.connected === true
+      nowMs - this.#respondedAt <= unresponsiveAfterMs && this.#isReady() && this.#child?.connected === true
     );
   }
 

@@ -11,7 +11,7 @@ export function monotonicMs(): number {
 }
 
 /** Smaller differences between the clocks are ignored, because `Date.now()` returns whole milliseconds. */
-const differenceMs = 5;
+const driftToleranceMs = 5;
 
 export class EventClock {
   #offsetMs = Date.now() - monotonicMs();
@@ -19,7 +19,7 @@ export class EventClock {
   /** Convert a monotonic time to Unix milliseconds. Follows the wall clock if that was set since the last call. */
   unixMs(reading: number): number {
     const offsetMs = Date.now() - monotonicMs();
-    if (Math.abs(offsetMs - this.#offsetMs) > differenceMs) this.#offsetMs = offsetMs;
+    if (Math.abs(offsetMs - this.#offsetMs) > driftToleranceMs) this.#offsetMs = offsetMs;
     return Math.round((reading + this.#offsetMs) * 1_000) / 1_000;
   }
 }

@@ -20,31 +20,31 @@ import type { Engine } from "../data-directory/cluster-file.ts";
 import { type OpenedCluster, orderName } from "../data-directory/data-directory.ts";
 import { firstIdOf } from "../data-directory/host-record.ts";
 import type { Child } from "./child.ts";
-import { requirePublicPort } from "./port-refusal.ts";
 import { type HostOutput, ProcessLog } from "./process-log.ts";
+import { requirePublicPort } from "./public-port-failure.ts";
 import type { ProcessPlan } from "./supervised-process.ts";
 
 /**
  * V8 lets the young generation of a busy process grow to some hundred megabytes. This limit keeps a replica's memory
  * constant. With half as much, the orders of batches survive collections, and take a tenth more processor time.
  */
-const youngGeneration = "--max-semi-space-size=16";
+const youngGenerationFlag = "--max-semi-space-size=16";
 /**
  * By default each process has four threads that compile and collect garbage, and stops until all of them have finished a
  * collection. With six processes on a busy machine, one of these threads is often waiting for a processor.
  */
-const fewHelpers = ["--v8-pool-size=1", "--no-parallel-scavenge"];
+const singleHelperThreadFlags = ["--v8-pool-size=1", "--no-parallel-scavenge"];
 /**
  * V8's memory reducer compacts the heap by a timer, which is due in all replicas at once. With 100,000 items that stops
  * orders for about 100 ms. Ordinary collections still free memory.
  */
-const noMemoryReducer = "--no-memory-reducer";
+const noMemoryReducerFlag = "--no-memory-reducer";
 /** Node warns that its function for stripping types is experimental; see lib/threads/start-thread.ts. */
-const quiet = "--disable-warning=ExperimentalWarning";
+const noExperimentalWarningFlag = "--disable-warning=ExperimentalWarning";
 const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
 
 /** Settings that are not stored in the data directory and may differ at each start. */
-export interface RunShape {
+export interface RunSettings {
   readonly frontends: number;
   readonly catalogs: number;
   /** The number of replies that each front-end caches. 0 disables the cache, and `undefined` selects the default. */
@@ -78,14 +78,14 @@ export interface LayoutOptions {
   /** The address of an external engine. */
   readonly engineUrl?: string | undefined;
   /** How the market's other hosts reach this one, and its number among them. */
-  readonly outside?: OutsideAddress | undefined;
-  readonly shape: RunShape;
+  readonly outside?: InterHostAddress | undefined;
+  readonly runSettings: RunSettings;
   readonly output: HostOutput;
   /** If set, the market is standalone, and its roles are started with this function. */
   readonly startInline?: StartInline | undefined;
 }
 
-export interface OutsideAddress {
+export interface InterHostAddress {
   readonly address: string;
   /** The encryption key of the connections between hosts. */
   readonly key: string;
@@ -98,7 +98,7 @@ export interface Layout {
   readonly ports: PortBlocks;
   readonly publicAddress: Address;
   /**
-   * With TLS: a port on loopback that speaks plain HTTP, for the subcommands and the console. They could not verify the
+   * With TLS: a loopback port that serves plain HTTP, for the subcommands and the console. They could not verify the
    * certificate, which names the market's public host and may be self-signed.
    */
   readonly plainAddress: Address | undefined;
@@ -113,8 +113,8 @@ export interface Layout {
 }
 
 /** Plans all processes, given the ids of the order replicas. Throws `CommandFailure` if the public port is not available. */
-export async function layOut(options: LayoutOptions, replicas: readonly number[]): Promise<Layout> {
-  const { directory, host, shape } = options;
+export async function planLayout(options: LayoutOptions, replicas: readonly number[]): Promise<Layout> {
+  const { directory, host, runSettings } = options;
   const ports = new PortBlocks(seededRandom(randomBytes(6).readUIntBE(0, 6)));
   await requirePublicPort(host, options.port);
   const publicAddress = { host, port: options.port || (await ports.choose(host)) };
@@ -129,21 +129,21 @@ export async function layOut(options: LayoutOptions, replicas: readonly number[]
   const firstId = firstIdOf(options.outside?.hostNumber ?? 1);
   const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => firstId + i);
   const orders = await services(replicas, "order");
-  const catalogs = await services(upTo(shape.catalogs), "catalog");
+  const catalogs = await services(upTo(runSettings.catalogs), "catalog");
   const frontends =
-    shape.frontends === 1
+    runSettings.frontends === 1
       ? [{ id: firstId, name: `frontend-${firstId}`, ...publicAddress }]
-      : await services(upTo(shape.frontends), "frontend");
+      : await services(upTo(runSettings.frontends), "frontend");
   const plainAddress = options.certificates && {
     host: internalHost,
     port: await ports.choose(internalHost, publicAddress.port),
   };
   const outside = new Map<string, Required<Address>>();
   for (const { name } of orders) {
-    const address = await outsideAddress(options, ports);
+    const address = await allocateInterHostAddress(options, ports);
     if (address !== undefined) outside.set(name, address);
   }
-  const control = await outsideAddress(options, ports);
+  const control = await allocateInterHostAddress(options, ports);
   const run = randomBytes(8).toString("hex");
   mkdirSync(join(directory, "logs"), { recursive: true, mode: 0o700 });
   const plans = [
@@ -155,7 +155,7 @@ export async function layOut(options: LayoutOptions, replicas: readonly number[]
 }
 
 /** Allocates an address at which other hosts can connect. Returns `undefined` if the market has a single host. */
-async function outsideAddress(
+async function allocateInterHostAddress(
   { outside }: LayoutOptions,
   ports: PortBlocks,
 ): Promise<Required<Address> | undefined> {
@@ -171,7 +171,14 @@ function planOf(
   service: ServiceAddress,
 ): ProcessPlan {
   const { name } = service;
-  const program = [process.execPath, youngGeneration, ...fewHelpers, noMemoryReducer, quiet, entry];
+  const program = [
+    process.execPath,
+    youngGenerationFlag,
+    ...singleHelperThreadFlags,
+    noMemoryReducerFlag,
+    noExperimentalWarningFlag,
+    entry,
+  ];
   const kind = ["process", "--role", role, "--log", engine];
   const identity = ["--name", name, "--data", directory, "--run", run];
   const log = new ProcessLog(join(directory, "logs", `${name}.log`), name, output);
@@ -188,7 +195,7 @@ export interface ConfiguredCluster extends OpenedCluster, Tokens {
 }
 
 /** Plans an additional order replica on a free port. `orders` lists the existing replicas. */
-export async function layOutReplica(
+export async function planReplica(
   options: LayoutOptions,
   { run, ports, publicAddress, outside: outsides }: Layout,
   cluster: ConfiguredCluster,
@@ -197,14 +204,14 @@ export async function layOutReplica(
 ): Promise<{ readonly address: ServiceAddress; readonly plan: ProcessPlan; readonly config: OrderConfig }> {
   const port = await ports.choose(internalHost, publicAddress.port);
   const address = { id, name: orderName(id), host: internalHost, port };
-  const outside = await outsideAddress(options, ports);
+  const outside = await allocateInterHostAddress(options, ports);
   if (outside !== undefined) outsides.set(address.name, outside);
   const config = orderConfig(options, cluster, [...orders, address], address, outside);
   return { address, plan: planOf(options, run, "order", address), config };
 }
 
 function orderConfig(
-  { directory, engineUrl, startInline, shape: { keptLogBytes, segmentBytes, archive } }: LayoutOptions,
+  { directory, engineUrl, startInline, runSettings: { keptLogBytes, segmentBytes, archive } }: LayoutOptions,
   { file: { cluster, market }, bootstrapFile }: ConfiguredCluster,
   orders: readonly ServiceAddress[],
   { id, name }: ServiceAddress,
@@ -229,17 +236,18 @@ function orderConfig(
   };
 }
 
-/** The configurations of all processes. `elsewhere` lists the order replicas of other hosts. */
+/** The configurations of all processes. `remoteReplicas` lists the order replicas of other hosts. */
 export function configsOf(
   options: LayoutOptions,
   layout: Layout,
   configured: ConfiguredCluster,
-  elsewhere: readonly ServiceAddress[] = [],
+  remoteReplicas: readonly ServiceAddress[] = [],
 ): readonly ProcessConfig[] {
   if (options.engine === "course") return courseConfigsOf(options, layout, configured);
   const { catalogs, frontends, outside, plainAddress } = layout;
-  const orders = [...layout.orders, ...elsewhere];
-  const { cache, dialect, guardsSells, settings, allowedOrigins, keepAliveMs, hasAccessLog } = options.shape;
+  const orders = [...layout.orders, ...remoteReplicas];
+  const { cache, dialect, guardsSells, settings, allowedOrigins, keepAliveMs, hasAccessLog } =
+    options.runSettings;
   const { token, earlierTokenHash, localToken, secret, file } = configured;
   const start = {
     directory: options.directory,
@@ -278,7 +286,7 @@ export function configsOf(
 
 /** The published protocol (lab/course) has one front-end, one catalog, and the replicas. */
 function courseConfigsOf(
-  { directory, shape: { cache = 64, dialect } }: LayoutOptions,
+  { directory, runSettings: { cache = 64, dialect } }: LayoutOptions,
   { orders, catalogs: [first], frontends }: Layout,
   { file: { cluster, market } }: ConfiguredCluster,
 ): readonly CourseConfig[] {

@@ -59,12 +59,12 @@ export function becameReady(lifecycle: Lifecycle, nowMs: number): Lifecycle {
 }
 
 /** An operator starts the process: its earlier exits do not count any more. */
-export function requested(lifecycle: Lifecycle): Lifecycle {
+export function startRequested(lifecycle: Lifecycle): Lifecycle {
   return { ...lifecycle, desired: "running", ...noExits };
 }
 
 /** Whether the process has exited three times in a row without becoming stable, and is still being restarted. */
-export function keepsExiting({ state, desired, readyAtMs, delayMs }: Lifecycle, nowMs: number): boolean {
+export function isCrashLooping({ state, desired, readyAtMs, delayMs }: Lifecycle, nowMs: number): boolean {
   if (desired === "down" || state === "failed" || delayMs < 4 * restartTimes.backoffFirstMs) return false;
   return state === "down" || nowMs - (readyAtMs ?? nowMs) < restartTimes.stableAfterMs;
 }

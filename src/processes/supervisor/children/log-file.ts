@@ -13,7 +13,7 @@ import { within } from "../../../lib/waiting.ts";
 const fileBytesMax = 4 * 1024 * 1024;
 const waitingBytesMax = 1024 * 1024;
 /** `close` waits this long for the disk; after that the last lines may be lost. */
-const closeWithinMs = 500;
+const closeTimeoutMs = 500;
 
 export class LogFile {
   readonly #path: string;
@@ -41,10 +41,10 @@ export class LogFile {
     await this.#writing;
   }
 
-  /** Resolves when all lines are written, or after `closeWithinMs`. Lines that are appended later are dropped. */
+  /** Resolves when all lines are written, or after `closeTimeoutMs`. Lines that are appended later are dropped. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await within(closeWithinMs, this.written());
+    await within(closeTimeoutMs, this.written());
   }
 
   async #writeAll(): Promise<void> {

@@ -9,11 +9,11 @@ test("a shared request is sent once for all concurrent callers, and again for la
   const tickets = new PendingRequests<string>();
   const asked: number[] = [];
   const ask = (ticket: number): unknown => asked.push(ticket);
-  const first = [tickets.share(timeoutMs, ask), tickets.share(timeoutMs, ask)];
+  const first = [tickets.openShared(timeoutMs, ask), tickets.openShared(timeoutMs, ask)];
   assert.equal(asked.length, 1);
   tickets.settle(asked[0] ?? 0, "the first");
   assert.deepEqual(await Promise.all(first), ["the first", "the first"]);
-  const second = tickets.share(timeoutMs, ask);
+  const second = tickets.openShared(timeoutMs, ask);
   assert.equal(asked.length, 2);
   tickets.settle(asked[1] ?? 0, "the second");
   assert.equal(await second, "the second");

@@ -3,23 +3,23 @@
  * same `ticket`.
  */
 
-const openMax = 1_000;
+const pendingRequestsMax = 1_000;
 
 export class PendingRequests<T> {
-  readonly #open = new Map<number, (answer: T | undefined) => void>();
+  readonly #pending = new Map<number, (answer: T | undefined) => void>();
   #next = 1;
   #shared: Promise<T | undefined> | undefined;
 
   /**
-   * `ask` sends the request. Resolves to the response, or to `undefined` after `timeoutMs`, or at once if `openMax`
+   * `ask` sends the request. Resolves to the response, or to `undefined` after `timeoutMs`, or at once if `pendingRequestsMax`
    * requests are open.
    */
   open(timeoutMs: number, ask: (ticket: number) => void): Promise<T | undefined> {
-    if (this.#open.size >= openMax) return Promise.resolve(undefined);
+    if (this.#pending.size >= pendingRequestsMax) return Promise.resolve(undefined);
     const ticket = this.#next++;
     const { promise, resolve } = Promise.withResolvers<T | undefined>();
     const timer = setTimeout(() => this.settle(ticket, undefined), timeoutMs);
-    this.#open.set(ticket, (answer) => {
+    this.#pending.set(ticket, (answer) => {
       clearTimeout(timer);
       resolve(answer);
     });
@@ -28,7 +28,7 @@ export class PendingRequests<T> {
   }
 
   /** A variant of `open` for expensive requests: callers share the response of a request that is already pending. */
-  share(timeoutMs: number, ask: (ticket: number) => void): Promise<T | undefined> {
+  openShared(timeoutMs: number, ask: (ticket: number) => void): Promise<T | undefined> {
     this.#shared ??= this.open(timeoutMs, ask).finally(() => {
       this.#shared = undefined;
     });
@@ -37,13 +37,13 @@ export class PendingRequests<T> {
 
   /** A response has arrived. It is ignored if its request has timed out. */
   settle(ticket: number, answer: T | undefined): void {
-    const resolve = this.#open.get(ticket);
-    this.#open.delete(ticket);
+    const resolve = this.#pending.get(ticket);
+    this.#pending.delete(ticket);
     resolve?.(answer);
   }
 
   /** The other process has exited: resolve all requests to `undefined`. */
-  abandon(): void {
-    for (const ticket of [...this.#open.keys()]) this.settle(ticket, undefined);
+  abandonAll(): void {
+    for (const ticket of [...this.#pending.keys()]) this.settle(ticket, undefined);
   }
 }

@@ -21,10 +21,10 @@ import type {
   StateDigest,
   ToProcess,
 } from "../../../protocol/process.ts";
+import { AccessLogBuffer } from "./access-log-buffer.ts";
 import { monotonicMs } from "./event-clock.ts";
 import { openFilesMax } from "./open-files.ts";
 import { PendingRequests } from "./pending-requests.ts";
-import { RequestLines } from "./request-lines.ts";
 import { type ScratchRole, startScratchRole } from "./scratch-role.ts";
 import { ipcChannel, type SupervisorChannel } from "./supervisor-channel.ts";
 
@@ -32,10 +32,10 @@ import { ipcChannel, type SupervisorChannel } from "./supervisor-channel.ts";
 export type StartRole = (config: ProcessConfig, host: ProcessHost) => Promise<RunningProcess>;
 
 /** How long to wait for a response of the supervisor. */
-const answerWithinMs = 2_000;
+const responseTimeoutMs = 2_000;
 
 /** A process that stops waits this long until the supervisor has the last lines of its access log. */
-const lastLinesWithinMs = 250;
+const accessLogFlushTimeoutMs = 250;
 
 /**
  * The supervisor resends a replica's fitness every second. The value expires, so that a stalled supervisor cannot block
@@ -43,7 +43,7 @@ const lastLinesWithinMs = 250;
  */
 const fitnessValidMs = 10_000;
 
-function answered<Answer>(answer: Answer | undefined): Answer {
+function requireResponse<Answer>(answer: Answer | undefined): Answer {
   if (answer !== undefined) return answer;
   throw new OperatingFailure("unavailable", "The supervisor does not respond.");
 }
@@ -67,9 +67,9 @@ export class SupervisedHost implements ProcessHost {
   readonly openFilesMax = openFilesMax();
   readonly #start: StartRole;
   readonly #channel: SupervisorChannel;
-  readonly #clusters = new PendingRequests<ClusterStatus>();
-  readonly #metrics = new PendingRequests<readonly ProcessMetrics[]>();
-  readonly #requestLines = new RequestLines(
+  readonly #statusRequests = new PendingRequests<ClusterStatus>();
+  readonly #metricsRequests = new PendingRequests<readonly ProcessMetrics[]>();
+  readonly #accessLog = new AccessLogBuffer(
     (lines, dropped) => new Promise((resolve) => this.#send({ kind: "requests", lines, dropped }, resolve)),
   );
   certificate: Certificate | undefined;
@@ -77,9 +77,9 @@ export class SupervisedHost implements ProcessHost {
   tracesRequests = false;
   #name = "";
   #highestPosition = 0;
-  #verdict: { readonly fitness: Fitness; readonly untilMs: number } = { fitness: "fit", untilMs: 0 };
+  #lastFitness: { readonly fitness: Fitness; readonly untilMs: number } = { fitness: "fit", untilMs: 0 };
   #watched = false;
-  #heardSignals = false;
+  #supervisorHandlesSignals = false;
   #running: RunningProcess | undefined;
   #scratch: ScratchRole | undefined;
   #stopping = false;
@@ -97,7 +97,7 @@ export class SupervisedHost implements ProcessHost {
       message: (message, handle) => this.#receive(message, handle),
       signalled: () => {
         // An older supervisor does not know this message, and expects each process to stop by itself.
-        if (this.#heardSignals) this.#send({ kind: "told-to-end" });
+        if (this.#supervisorHandlesSignals) this.#send({ kind: "told-to-end" });
         else void this.#stop();
       },
     });
@@ -112,7 +112,7 @@ export class SupervisedHost implements ProcessHost {
   }
 
   get fitness(): Fitness {
-    return performance.now() < this.#verdict.untilMs ? this.#verdict.fitness : "fit";
+    return performance.now() < this.#lastFitness.untilMs ? this.#lastFitness.fitness : "fit";
   }
 
   reached(position: number, isLogLost = false): void {
@@ -125,7 +125,7 @@ export class SupervisedHost implements ProcessHost {
 
   logRequest(fields: RequestRecord): void {
     const level = fields.status < 500 ? "info" : "warn";
-    this.#requestLines.add(logLine({ at: Date.now(), level, process: this.#name, event: "request", fields }));
+    this.#accessLog.add(logLine({ at: Date.now(), level, process: this.#name, event: "request", fields }));
   }
 
   onReplicas(listener: (orders: readonly ServiceAddress[]) => void): void {
@@ -139,14 +139,18 @@ export class SupervisedHost implements ProcessHost {
   }
 
   async cluster(): Promise<ClusterStatus> {
-    return answered(
-      await this.#clusters.share(answerWithinMs, (ticket) => this.#send({ kind: "ask-cluster", ticket })),
+    return requireResponse(
+      await this.#statusRequests.openShared(responseTimeoutMs, (ticket) =>
+        this.#send({ kind: "ask-cluster", ticket }),
+      ),
     );
   }
 
   async metrics(): Promise<readonly ProcessMetrics[]> {
-    return answered(
-      await this.#metrics.share(answerWithinMs, (ticket) => this.#send({ kind: "ask-all-metrics", ticket })),
+    return requireResponse(
+      await this.#metricsRequests.openShared(responseTimeoutMs, (ticket) =>
+        this.#send({ kind: "ask-all-metrics", ticket }),
+      ),
     );
   }
 
@@ -165,7 +169,7 @@ export class SupervisedHost implements ProcessHost {
   #receive(message: ToProcess, handle: unknown): void {
     switch (message.kind) {
       case "start":
-        this.#heardSignals = message.hearsSignals === true;
+        this.#supervisorHandlesSignals = message.hearsSignals === true;
         this.#name = message.config.name;
         void this.#run(message.config);
         return;
@@ -179,7 +183,7 @@ export class SupervisedHost implements ProcessHost {
         this.repeatedCrash = message.crash;
         return;
       case "fitness":
-        this.#verdict = { fitness: message.fitness, untilMs: performance.now() + fitnessValidMs };
+        this.#lastFitness = { fitness: message.fitness, untilMs: performance.now() + fitnessValidMs };
         return;
       case "drain":
         this.#isDraining = message.on;
@@ -207,16 +211,16 @@ export class SupervisedHost implements ProcessHost {
         this.#send({ kind: "pong", ...(this.#running?.isFull?.() === true && { isFull: true }) });
         return;
       case "connection":
-        this.#take(handle);
+        this.#acceptConnection(handle);
         return;
       case "certificate":
         this.certificate = message.certificate;
         return;
       case "cluster":
-        this.#clusters.settle(message.ticket, message.cluster);
+        this.#statusRequests.settle(message.ticket, message.cluster);
         return;
       case "all-metrics":
-        this.#metrics.settle(message.ticket, message.processes);
+        this.#metricsRequests.settle(message.ticket, message.processes);
         return;
       case "replicas":
         this.#orders = message.orders;
@@ -274,7 +278,7 @@ export class SupervisedHost implements ProcessHost {
   }
 
   /** Acknowledges the connection before reading from it: see `taken` in protocol/process.ts. */
-  #take(handle: unknown): void {
+  #acceptConnection(handle: unknown): void {
     this.#send({ kind: "taken" }, () => {
       // A connection that was closed during the transfer arrives without its socket.
       if (!(handle instanceof Socket)) return;
@@ -304,7 +308,7 @@ export class SupervisedHost implements ProcessHost {
     } catch (error) {
       this.fatal(error);
     }
-    await within(lastLinesWithinMs, this.#requestLines.sent());
+    await within(accessLogFlushTimeoutMs, this.#accessLog.sent());
     this.#channel.exit(0);
   }
 

@@ -6,7 +6,7 @@ import type { SupervisedProcess } from "./supervised-process.ts";
 import type { Supervisor } from "./supervisor.ts";
 
 /** An election or a leadership transfer takes less than this. */
-const leaderWithinMs = 2_000;
+const leaderTimeoutMs = 2_000;
 const leaderPollMs = 20;
 /** The leader is asked not to transfer leadership for this long, so that it still leads when the subcommand takes effect. */
 const keepLeadingMs = 1_000;
@@ -14,10 +14,10 @@ const keepLeadingMs = 1_000;
 /**
  * The current leader, which has agreed not to transfer its leadership for `keepLeadingMs`. Without that agreement, a
  * leader that is just transferring could be a follower by the time the subcommand takes effect. Returns `null` if there was no
- * leader within `leaderWithinMs`.
+ * leader within `leaderTimeoutMs`.
  */
 async function stableLeader(supervisor: Supervisor): Promise<string | null> {
-  const untilMs = performance.now() + leaderWithinMs;
+  const untilMs = performance.now() + leaderTimeoutMs;
   for (;;) {
     const { leader, processes } = await supervisor.status();
     // Do not ask replicas of an older version: the unknown message would end their process.
@@ -37,7 +37,7 @@ const needsLeader = (name: string): boolean => name === "leader" || name === "fo
 type Selectable = Pick<SupervisedProcess, "name" | "role" | "life">;
 
 /** Explains why `leader` and `followers` currently match no process, and what to do. */
-function noLeader(processes: readonly Selectable[]): string {
+function noLeaderMessage(processes: readonly Selectable[]): string {
   const replicas = processes.filter(({ role }) => role === "order");
   const down = replicas.filter(({ life }) => life === "down" || life === "failed");
   if (down.length === 0) return "There is no leader at the moment. Try again, or name a process.";
@@ -64,7 +64,7 @@ export function processesNamed<Process extends Selectable>(
   processes: readonly Process[],
   leader: string | null,
 ): readonly Process[] | string {
-  if (leader === null && needsLeader(given)) return noLeader(processes);
+  if (leader === null && needsLeader(given)) return noLeaderMessage(processes);
   const selected = processes.filter((process) => matchesProcessName(given, process, leader));
   if (selected.length > 0) return selected;
   if (processGroups.some((group) => group === given)) return `There are no ${given}.`;

@@ -1,4 +1,4 @@
-/** A process's second role, which serves the scratch market of a warm-up. Its events and metrics go nowhere. */
+/** A process's second role, which serves the scratch market of a warm-up. Its events and metrics are discarded. */
 import { OperatingFailure } from "../../../lib/failure.ts";
 import type { ProcessHost, RunningProcess } from "../../../protocol/process.ts";
 

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../../lib/assert.ts";
 import type { ObservedEvent } from "../../../protocol/timeline.ts";
 import { ProcessLog } from "./process-log.ts";
-import { isStopped, SupervisedProcess } from "./supervised-process.ts";
+import { isStoppedBySignal, SupervisedProcess } from "./supervised-process.ts";
 
 const program = `
 process.on("message", ({ kind }) => { if (kind === "stop") process.exit(0); });
@@ -151,15 +151,15 @@ test("a late `ready` message from before a restart is ignored", async (t) => {
 test("the event of a resume precedes all events of the resumed process", async (t) => {
   const wasStopped: boolean[] = [];
   const { process: supervised, ready } = start(t, program, (kind) => {
-    if (kind === "process-resumed") wasStopped.push(isStopped(present(supervised.pid, "its id")));
+    if (kind === "process-resumed") wasStopped.push(isStoppedBySignal(present(supervised.pid, "its id")));
   });
   await ready();
   const pid = present(supervised.pid, "its id");
   assert.ok(supervised.pause());
-  while (!isStopped(pid)) await sleep(1);
+  while (!isStoppedBySignal(pid)) await sleep(1);
   assert.ok(supervised.resume());
   assert.deepEqual(wasStopped, [true]);
-  while (isStopped(pid)) await sleep(1);
+  while (isStoppedBySignal(pid)) await sleep(1);
 });
 
 test("unknown messages of a newer process are ignored", async (t) => {

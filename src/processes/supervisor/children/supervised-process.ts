@@ -23,11 +23,11 @@ import { monotonicMs } from "./event-clock.ts";
 import {
   becameReady,
   exited,
-  keepsExiting,
+  isCrashLooping,
   type LifecycleState,
   neverStarted,
-  requested,
   spawned,
+  startRequested,
 } from "./lifecycle.ts";
 import { PendingRequests } from "./pending-requests.ts";
 import type { ProcessLog } from "./process-log.ts";
@@ -46,7 +46,7 @@ export interface ProcessPlan {
 }
 
 /** Whether a process was stopped by a signal. In proc(5), the state follows the name in parentheses. */
-export function isStopped(pid: number): boolean {
+export function isStoppedBySignal(pid: number): boolean {
   // Without /proc only pauses by `pause` are known.
   const stat = readTextFile(`/proc/${pid}/stat`) ?? "";
   return stat.startsWith("T", stat.lastIndexOf(")") + 2);
@@ -100,13 +100,13 @@ const validAfterExit: ReadonlySet<FromProcess["kind"]> = new Set([
   "failed",
 ]);
 
-const respondWithinMs = 300;
+const responseTimeoutMs = 300;
 /**
  * When a process receives SIGTERM, the signal may have been sent to all processes. The supervisor waits this long for
  * its own signal, on which it stops all of them in the right order. Without one it stops only this process.
  */
-const ownSignalWithinMs = 500;
-const stopWithinMs = 5_000;
+const supervisorSignalWaitMs = 500;
+const stopTimeoutMs = 5_000;
 const lastLinesShown = 5;
 
 export class SupervisedProcess {
@@ -129,7 +129,7 @@ export class SupervisedProcess {
   /** The last crash that was reported, and by which run. */
   #crash: (Crash & { readonly child: Child }) | undefined;
   /** The last run that has ended. */
-  #previous: Child | undefined;
+  #previousChild: Child | undefined;
   #failedEntry: number | undefined;
   #startedAtMs = 0;
   #lastStatus: ProcessStatus | undefined;
@@ -143,10 +143,13 @@ export class SupervisedProcess {
     this.#events = events;
   }
 
-  /** The lifecycle state. It is also `paused` if /proc shows that an external signal has stopped the process. */
+  /**
+   * The lifecycle state, named like the field of `ClusterStatus`. It is also `paused` if /proc shows that an external signal
+   * has stopped the process.
+   */
   get life(): LifecycleState {
     const { state } = this.#lifecycle;
-    return state === "ready" && this.pid !== undefined && isStopped(this.pid) ? "paused" : state;
+    return state === "ready" && this.pid !== undefined && isStoppedBySignal(this.pid) ? "paused" : state;
   }
 
   get pid(): number | undefined {
@@ -159,7 +162,7 @@ export class SupervisedProcess {
 
   /** Why the process has failed, or `undefined` if it has not. */
   get failure(): string | undefined {
-    return this.#lifecycle.state === "failed" ? this.#reason() : undefined;
+    return this.#lifecycle.state === "failed" ? this.#failureReason() : undefined;
   }
 
   /** The log entry that a failed order replica cannot apply. */
@@ -169,8 +172,8 @@ export class SupervisedProcess {
 
   /** The reason for the last crash, while the process keeps crashing. */
   get crashing(): string | undefined {
-    const last = this.#previous;
-    if (last === undefined || !keepsExiting(this.#lifecycle, performance.now())) return undefined;
+    const last = this.#previousChild;
+    if (last === undefined || !isCrashLooping(this.#lifecycle, performance.now())) return undefined;
     if (this.#crash?.child === last) return this.#crash.error;
     if (last.killed || last.exitCode === 0) return undefined;
     return last.signalCode === null ? `exit code ${last.exitCode}` : `signal ${last.signalCode}`;
@@ -244,7 +247,7 @@ export class SupervisedProcess {
   async ask<Kind extends keyof Responses>(
     kind: Kind,
     request: RequestOf<Kind>,
-    withinMs = respondWithinMs,
+    withinMs = responseTimeoutMs,
   ): Promise<ResponseTo<Kind> | undefined> {
     if (this.#lifecycle.state !== "ready") return undefined;
     const response = await this.#requests.open(withinMs, (ticket) =>
@@ -295,7 +298,7 @@ export class SupervisedProcess {
    */
   restart(): boolean {
     if (this.#child !== undefined && !this.#killed) return false;
-    this.#lifecycle = requested(this.#lifecycle);
+    this.#lifecycle = startRequested(this.#lifecycle);
     this.#crash = undefined;
     this.#settings.delete("repeated-crash");
     if (this.#child === undefined) this.spawn();
@@ -327,7 +330,7 @@ export class SupervisedProcess {
   }
 
   /** Ask the process to stop, and kill it if it does not within `withinMs`. Resolves when it has exited. */
-  async stop(withinMs = stopWithinMs): Promise<void> {
+  async stop(withinMs = stopTimeoutMs): Promise<void> {
     this.disableRestart();
     const child = this.#child;
     if (child === undefined) return;
@@ -343,7 +346,7 @@ export class SupervisedProcess {
   #stopAfterSignal(child: Child): void {
     setTimeout(() => {
       if (child === this.#child && this.#lifecycle.desired === "running") this.#send({ kind: "stop" });
-    }, ownSignalWithinMs).unref();
+    }, supervisorSignalWaitMs).unref();
   }
 
   #emitAt(at: number, event: ObservedEvent["event"]): void {
@@ -429,8 +432,8 @@ export class SupervisedProcess {
     // Capture `#ended` before a restart replaces it.
     const ended = this.#ended;
     this.#child = undefined;
-    this.#previous = child;
-    this.#requests.abandon();
+    this.#previousChild = child;
+    this.#requests.abandonAll();
     const start = this.#settings.get("start");
     // A replica that is restarted may be needed for an election at once.
     if (start?.kind === "start" && "isCommonStart" in start.config)
@@ -440,13 +443,14 @@ export class SupervisedProcess {
     this.emit({ kind: "process-exited", code, signal, wanted: lifecycle.desired === "down", restartInMs });
     if (restartInMs === 0) this.spawn();
     else if (restartInMs !== null) this.#restartTimer = setTimeout(() => this.spawn(), restartInMs);
-    else if (lifecycle.state === "failed") this.emit({ kind: "process-failed", message: this.#reason() });
+    else if (lifecycle.state === "failed")
+      this.emit({ kind: "process-failed", message: this.#failureReason() });
     ended?.resolve();
     this.#events.changed();
   }
 
   /** Why the process failed, as far as known. */
-  #reason(): string {
+  #failureReason(): string {
     if (this.#lifecycle.failure !== undefined) return this.#lifecycle.failure;
     const lines = this.plan.log.lastLines(lastLinesShown);
     const output = lines.length === 0 ? "" : ` Its last output:\n  ${lines.join("\n  ")}`;

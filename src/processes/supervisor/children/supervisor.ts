@@ -12,13 +12,13 @@ import type { Certificate, ClusterStatus, DiskUsage, ProcessConfig } from "../..
 import { highestLevel, isRequestEvent, type WatchLevel } from "../../../protocol/request-events.ts";
 import type { ObservedEvent, TimelineEvent } from "../../../protocol/timeline.ts";
 import type { NamedDigest } from "../control/control.ts";
-import { digestWithinMs } from "../control/control.ts";
+import { digestTimeoutMs } from "../control/control.ts";
 import type { HighestPosition } from "../data-directory/highest-position.ts";
 import { clusterStatus, type NamedMarket } from "./cluster-status.ts";
 import type { ConnectionTarget } from "./connection-target.ts";
 import { EventClock, monotonicMs } from "./event-clock.ts";
-import { type HostStatus, joinedStatus } from "./joined-status.ts";
 import { rulesFor } from "./link-rules.ts";
+import { type HostStatus, mergeHostStatuses } from "./merge-host-statuses.ts";
 import { type ProcessPlan, SupervisedProcess } from "./supervised-process.ts";
 import { Watchdog } from "./watchdog.ts";
 
@@ -26,23 +26,23 @@ import { Watchdog } from "./watchdog.ts";
  * A process that has not stopped within this time is killed, which loses no data. The sum stays below the ten seconds
  * after which `docker stop` kills everything.
  */
-const stopWithinMs = { frontend: 4_500, catalog: 1_000, order: 2_500 } as const;
+const stopTimeoutMs = { frontend: 4_500, catalog: 1_000, order: 2_500 } as const;
 
 /**
  * A killed process that waits for a hung disk exits only when the disk responds. The supervisor does not wait longer
  * than this.
  */
-const killedWithinMs = 1_000;
+const killTimeoutMs = 1_000;
 
 /** Who watches events: a client on this host, a client on another host, or the output of `up`. */
 type Watcher = "here" | "elsewhere" | "output";
 
-export type HostFindings = Pick<ClusterStatus, "engineProblem" | "clockOffsets">;
+export type HostProblems = Pick<ClusterStatus, "engineProblem" | "clockOffsets">;
 
 /** What this supervisor knows of the processes on other hosts. */
-export interface Elsewhere {
+export interface RemoteHosts {
   statuses(): Promise<readonly HostStatus[]>;
-  findings(): HostFindings;
+  problems(): HostProblems;
   /** Whether a replica of another host could take over the leadership. */
   readonly hasSuccessor: boolean;
   metrics(): Promise<readonly ProcessMetrics[]>;
@@ -67,11 +67,12 @@ export class Supervisor {
   #links = noLinkRules;
   #drainingSinceMs: number | undefined;
   readonly #watchers = new Map<Watcher, WatchLevel>();
-  /** The order replicas of this host, if they have changed since the start, and of the others. */
-  #orders: readonly ServiceAddress[] | undefined;
-  #ordersElsewhere: readonly ServiceAddress[] = [];
+  /** The order replicas of this host, if they have changed since the start. */
+  #localReplicas: readonly ServiceAddress[] | undefined;
+  /** The order replicas of the other hosts. */
+  #remoteReplicas: readonly ServiceAddress[] = [];
   /** The processes on other hosts. Undefined if the market runs only on this host. */
-  elsewhere: Elsewhere | undefined;
+  remoteHosts: RemoteHosts | undefined;
   gauges: HostGauges | undefined;
 
   /** Starts every process. `run` is the token in every plan's command (see watchdog.ts). */
@@ -98,9 +99,9 @@ export class Supervisor {
         const published = this.#publish(observed);
         if (!isRequestEvent(observed.event)) plan.log.logEvent(published);
       },
-      changed: () => this.#changed(),
-      cluster: () => this.wholeStatus(),
-      metrics: () => this.wholeMetrics(),
+      changed: () => this.#onProcessChanged(),
+      cluster: () => this.statusOfAllHosts(),
+      metrics: () => this.metricsOfAllHosts(),
     });
     this.#sendHighestPosition(process);
     return process;
@@ -136,8 +137,8 @@ export class Supervisor {
     this.#processes = this.#processes.toSpliced(last + 1, 0, process);
     process.spawn();
     process.set({ kind: "start", config, hearsSignals: true });
-    if (this.#ordersElsewhere.length > 0)
-      process.replicasChanged([...(this.#orders ?? []), ...this.#ordersElsewhere]);
+    if (this.#remoteReplicas.length > 0)
+      process.replicasChanged([...(this.#localReplicas ?? []), ...this.#remoteReplicas]);
     this.#sendWatchLevel(process);
   }
 
@@ -151,19 +152,19 @@ export class Supervisor {
   }
 
   replicasChanged(orders: readonly ServiceAddress[]): void {
-    this.#orders = orders;
-    const all = [...orders, ...this.#ordersElsewhere];
+    this.#localReplicas = orders;
+    const all = [...orders, ...this.#remoteReplicas];
     for (const process of this.#processes) process.replicasChanged(all);
   }
 
   /** Updates the replicas of other hosts. `own` lists the replicas that this host had at startup. */
-  replicasElsewhereChanged(own: readonly ServiceAddress[], orders: readonly ServiceAddress[]): void {
-    this.#ordersElsewhere = orders;
-    this.replicasChanged(this.#orders ?? own);
+  remoteReplicasChanged(own: readonly ServiceAddress[], orders: readonly ServiceAddress[]): void {
+    this.#remoteReplicas = orders;
+    this.replicasChanged(this.#localReplicas ?? own);
   }
 
   /** The metrics of this host and its processes. */
-  async ownMetrics(): Promise<readonly ProcessMetrics[]> {
+  async localMetrics(): Promise<readonly ProcessMetrics[]> {
     const asked = Promise.all(this.#processes.map((process) => process.askMetrics()));
     const samples = (await this.gauges?.samples()) ?? [];
     return [...(await asked), { process: "supervisor", role: "supervisor", samples }];
@@ -205,7 +206,7 @@ export class Supervisor {
     }
   }
 
-  /** The certificate's files cannot be used. The status shows that until `setCertificate`. */
+  /** Reports that the certificate's files cannot be used. The status shows this until `setCertificate` is called. */
   setCertificateProblem(message: string): void {
     for (const process of this.#frontends) process.certificateProblem = message;
     this.emit("supervisor", { kind: "warning", message });
@@ -215,7 +216,7 @@ export class Supervisor {
     return this.#drainingSinceMs !== undefined;
   }
 
-  /** Tells the front-ends. The replicas follow after the next syncs with the other hosts (hosts/leader-advice.ts). */
+  /** Tells the front-ends. The replicas give up leadership after the next syncs with the other hosts (hosts/leader-eligibility.ts). */
   setDraining(on: boolean): void {
     if (on === this.isDraining) return;
     this.#drainingSinceMs = on ? performance.now() : undefined;
@@ -257,21 +258,21 @@ export class Supervisor {
   }
 
   /** The metrics of all hosts. */
-  async wholeMetrics(): Promise<readonly ProcessMetrics[]> {
-    const [own, others = []] = await Promise.all([this.ownMetrics(), this.elsewhere?.metrics()]);
+  async metricsOfAllHosts(): Promise<readonly ProcessMetrics[]> {
+    const [own, others = []] = await Promise.all([this.localMetrics(), this.remoteHosts?.metrics()]);
     return [...own, ...others];
   }
 
   /** The status of all hosts. */
-  async wholeStatus(): Promise<ClusterStatus> {
-    const [own, others = []] = await Promise.all([this.status(), this.elsewhere?.statuses()]);
-    return { ...joinedStatus(own, others), ...this.elsewhere?.findings() };
+  async statusOfAllHosts(): Promise<ClusterStatus> {
+    const [own, others = []] = await Promise.all([this.status(), this.remoteHosts?.statuses()]);
+    return { ...mergeHostStatuses(own, others), ...this.remoteHosts?.problems() };
   }
 
-  #drain(): Pick<ClusterStatus, "drain"> {
+  #drainStatus(): Pick<ClusterStatus, "drain"> {
     if (this.#drainingSinceMs === undefined) return {};
     const forMs = Math.round(performance.now() - this.#drainingSinceMs);
-    return { drain: { forMs, hasSuccessor: this.elsewhere?.hasSuccessor ?? false } };
+    return { drain: { forMs, hasSuccessor: this.remoteHosts?.hasSuccessor ?? false } };
   }
 
   /** The status of the processes on this host. */
@@ -284,7 +285,7 @@ export class Supervisor {
     return {
       ...clusterStatus(this.#market, processes, responded, this.#links),
       ...(disk && { disks: [disk] }),
-      ...this.#drain(),
+      ...this.#drainStatus(),
       ...(this.isStandalone && { standalone: true }),
     };
   }
@@ -293,7 +294,7 @@ export class Supervisor {
     const replicas = this.#processes.filter(({ plan }) => plan.role === "order");
     return await Promise.all(
       replicas.map(async (replica) => {
-        const response = await replica.ask("ask-digest", {}, digestWithinMs);
+        const response = await replica.ask("ask-digest", {}, digestTimeoutMs);
         return { name: replica.plan.name, ...(response?.digest && { digest: response.digest }) };
       }),
     );
@@ -304,15 +305,15 @@ export class Supervisor {
     for (const process of this.#processes) process.disableRestart();
     for (const role of ["frontend", "catalog", "order"] as const) {
       const ofRole = this.#processes.filter(({ plan }) => plan.role === role);
-      await Promise.all(ofRole.map((process) => this.#stopInTime(process, stopWithinMs[role])));
+      await Promise.all(ofRole.map((process) => this.#stopInTime(process, stopTimeoutMs[role])));
     }
-    await within(killedWithinMs, this.highestPosition.written());
+    await within(killTimeoutMs, this.highestPosition.written());
     await this.#watchdog?.close();
     await Promise.all(this.#processes.map(({ plan }) => plan.log.close()));
   }
 
   async #stopInTime(process: SupervisedProcess, withinMs: number): Promise<void> {
-    if ((await within(withinMs + killedWithinMs, process.stop(withinMs))) !== "late") return;
+    if ((await within(withinMs + killTimeoutMs, process.stop(withinMs))) !== "late") return;
     const message = `was killed but has not exited (pid ${process.pid}): it waits for a disk that does not respond`;
     this.emit(process.plan.name, { kind: "warning", message });
   }
@@ -322,7 +323,7 @@ export class Supervisor {
     for (const process of this.#processes) process.kill(true);
   }
 
-  #changed(): void {
+  #onProcessChanged(): void {
     // This also runs during the constructor's `spawn` calls, when the watchdog exists but not all processes are running yet.
     this.#watchdog?.watch(this.#processes.flatMap(({ pid }) => pid ?? []));
     if (this.#processes.every(({ life }) => life === "ready" || life === "failed" || life === "paused")) {

@@ -21,8 +21,8 @@ done
 exit 0
 `;
 
-const restartMs = 200;
-const closeWithinMs = 1_000;
+const restartDelayMs = 200;
+const closeTimeoutMs = 1_000;
 
 export class Watchdog {
   readonly #run: string;
@@ -49,7 +49,7 @@ export class Watchdog {
     if (shell === undefined) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     // The shell may be paused by SIGSTOP.
-    const timer = setTimeout(() => shell.kill("SIGKILL"), closeWithinMs);
+    const timer = setTimeout(() => shell.kill("SIGKILL"), closeTimeoutMs);
     shell.once("close", () => resolve());
     shell.ref();
     shell.stdin?.end();
@@ -73,7 +73,7 @@ export class Watchdog {
     shell.on("error", () => undefined);
     shell.once("close", () => {
       this.#shell = undefined;
-      if (!this.#closed) setTimeout(() => this.#start(), restartMs).unref();
+      if (!this.#closed) setTimeout(() => this.#start(), restartDelayMs).unref();
     });
     shell.unref();
     this.#sendPids();

@@ -7,14 +7,14 @@ import { LineReader } from "../../../lib/line-reader.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import type { WatchLevel } from "../../../protocol/request-events.ts";
 import { readSupervisorFile } from "../data-directory/supervisor-file.ts";
-import { type ControlReply, type ControlRequest, controlLimits, digestWithinMs } from "./control.ts";
+import { type ControlReply, type ControlRequest, controlLimits, digestTimeoutMs } from "./control.ts";
 
 /** No supervisor runs for this data directory. */
 export class NotRunning extends Error {
   override readonly name = "NotRunning";
 }
 
-async function open(directory: string): Promise<Socket> {
+async function connectToSupervisor(directory: string): Promise<Socket> {
   const file = readSupervisorFile(directory);
   if (file === undefined) {
     throw new NotRunning(
@@ -40,7 +40,7 @@ async function open(directory: string): Promise<Socket> {
  * Send one request, and call `receive` with every reply until it returns `"done"`, `stop` is aborted, or the supervisor
  * closes the connection. Rejects with the error of the connection.
  */
-async function converse(
+async function sendAndReceive(
   socket: Socket,
   request: ControlRequest,
   receive: (reply: ControlReply) => "more" | "done",
@@ -62,7 +62,7 @@ async function converse(
 }
 
 /** Sends one request and returns its reply, or `undefined` if the connection ends first or `limit` is aborted. */
-export async function askOver(
+export async function askOverSocket(
   socket: Socket,
   request: ControlRequest,
   limit: AbortSignal,
@@ -72,13 +72,13 @@ export async function askOver(
     answer = reply;
     return "done";
   };
-  await converse(socket, request, receive, limit);
+  await sendAndReceive(socket, request, receive, limit);
   return answer;
 }
 
 /** Returns the client's timeout for a request, which is always longer than the supervisor's own timeout. */
-function replyWithinMs({ verb }: ControlRequest): number {
-  if (verb === "digests") return digestWithinMs + 30_000;
+function replyTimeoutMs({ verb }: ControlRequest): number {
+  if (verb === "digests") return digestTimeoutMs + 30_000;
   return verb === "member-add" || verb === "member-remove" ? 90_000 : 30_000;
 }
 
@@ -86,10 +86,10 @@ function replyWithinMs({ verb }: ControlRequest): number {
 export async function askSupervisor(
   directory: string,
   request: ControlRequest,
-  withinMs = replyWithinMs(request),
+  withinMs = replyTimeoutMs(request),
 ): Promise<ControlReply> {
   const limit = AbortSignal.timeout(withinMs);
-  const answer = await askOver(await open(directory), request, limit);
+  const answer = await askOverSocket(await connectToSupervisor(directory), request, limit);
   if (answer === undefined && limit.aborted) {
     throw new CommandFailure(
       exitCodes.unreachable,
@@ -133,5 +133,10 @@ export async function watchSupervisor(
     else if (reply.kind === "done") onStarted?.(reply.level ?? "events");
     return "more";
   };
-  await converse(typeof from === "string" ? await open(from) : from, request, take, stop);
+  await sendAndReceive(
+    typeof from === "string" ? await connectToSupervisor(from) : from,
+    request,
+    take,
+    stop,
+  );
 }

@@ -10,10 +10,11 @@ import type { ClusterStatus, DigestFailure, StateDigest } from "../../../protoco
 import type { WatchLevel } from "../../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../../protocol/timeline.ts";
 
-const text = (value: unknown): value is string => typeof value === "string";
-const flag = (value: unknown): value is boolean => typeof value === "boolean";
-const optionalFlag = (value: unknown): value is boolean | undefined => value === undefined || flag(value);
-const upTo =
+const isString = (value: unknown): value is string => typeof value === "string";
+const isBoolean = (value: unknown): value is boolean => typeof value === "boolean";
+const isOptionalBoolean = (value: unknown): value is boolean | undefined =>
+  value === undefined || isBoolean(value);
+const isNumberUpTo =
   (max: number) =>
   (value: unknown): value is number =>
     typeof value === "number" && value >= 0 && value <= max;
@@ -26,19 +27,23 @@ const requestFields = {
   status: {},
   digests: {},
   /** Older programs do not send `requests`, and ignore it. */
-  watch: { requests: optionalFlag },
-  kill: { name: text, stayDown: flag },
-  start: { name: text },
-  pause: { name: text },
-  resume: { name: text },
-  cut: { a: text, b: text, oneWay: flag },
-  slow: { name: text, delayMs: upTo(linkLimits.delayMsMax), loss: upTo(linkLimits.lossMax) },
+  watch: { requests: isOptionalBoolean },
+  kill: { name: isString, stayDown: isBoolean },
+  start: { name: isString },
+  pause: { name: isString },
+  resume: { name: isString },
+  cut: { a: isString, b: isString, oneWay: isBoolean },
+  slow: {
+    name: isString,
+    delayMs: isNumberUpTo(linkLimits.delayMsMax),
+    loss: isNumberUpTo(linkLimits.lossMax),
+  },
   heal: {},
   "member-add": {},
-  "member-remove": { name: text },
-  repair: { name: text },
+  "member-remove": { name: isString },
+  repair: { name: isString },
   /** The reply comes at once. `status` shows the progress. */
-  drain: { on: flag },
+  drain: { on: isBoolean },
   metrics: {},
   /** Replaces the rules for links. Only supervisors send this to each other. */
   links: { rules: isLinkRules },
@@ -51,6 +56,7 @@ export type ControlKind = keyof typeof requestFields;
 type ValueOf<Check> = Check extends (value: unknown) => value is infer Value ? Value : never;
 type FieldsOf<Checks> = { readonly [Name in keyof Checks]: ValueOf<Checks[Name]> };
 
+/** `verb` is the kind of request. The field keeps this name, because supervisors and subcommands of other versions use it. */
 export type ControlRequest<Kind extends ControlKind = ControlKind> = {
   [K in Kind]: { readonly verb: K } & FieldsOf<(typeof requestFields)[K]>;
 }[Kind];
@@ -78,7 +84,7 @@ export const done = (message: string): ControlReply => ({ kind: "done", message 
 export const refused = (message: string): ControlReply => ({ kind: "refused", message });
 
 /** Combines the replies of several processes. The result is a refusal only if all of them refused. */
-export function combined(replies: readonly ControlReply[]): ControlReply {
+export function combineReplies(replies: readonly ControlReply[]): ControlReply {
   const messages = (kind: "done" | "refused"): string =>
     replies.flatMap((reply) => (reply.kind === kind ? reply.message : [])).join("\n");
   return replies.some(({ kind }) => kind === "done") ? done(messages("done")) : refused(messages("refused"));
@@ -91,7 +97,7 @@ export function combined(replies: readonly ControlReply[]): ControlReply {
 export const orderReplicasMax = 7;
 
 /** A digest takes long, because the replica reads all rows of its database. */
-export const digestWithinMs = 10 * 60_000;
+export const digestTimeoutMs = 10 * 60_000;
 
 export const controlLimits = {
   requestBytes: 64 * 1024,

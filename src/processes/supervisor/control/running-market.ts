@@ -1,4 +1,4 @@
-/** The public API of the market that runs in a data directory. */
+/** A client for the public API of the market that runs in a data directory. */
 
 import { randomUUID } from "node:crypto";
 import { join, resolve } from "node:path";
@@ -10,7 +10,7 @@ import { readSupervisorFile } from "../data-directory/supervisor-file.ts";
 import { askStatus, NotRunning } from "./control-client.ts";
 
 /** Returns the URL of the running market. Throws `NotRunning` if no market is running. */
-export async function urlOfRunning(data: string): Promise<string> {
+export async function runningMarketUrl(data: string): Promise<string> {
   // A killed supervisor may have left the file, or it may be a copy from another market. Do not send orders there.
   await askStatus(data);
   const running = readSupervisorFile(resolve(data));
@@ -18,12 +18,12 @@ export async function urlOfRunning(data: string): Promise<string> {
   return running.url;
 }
 
-/** A token with which the operator may do everything. Without `BAZAAR_TOKEN`, it may be valid only until the market stops. */
-export function tokenOf(data: string): string | undefined {
+/** Returns a token that has every permission. Without `BAZAAR_TOKEN`, it may be valid only until the market stops. */
+export function operatorToken(data: string): string | undefined {
   return (
     process.env.BAZAAR_TOKEN ||
     readSupervisorFile(resolve(data))?.localToken ||
-    // An older supervisor names no token.
+    // An older supervisor records no token.
     readTextFile(join(data, "token"))?.trim()
   );
 }
@@ -31,19 +31,19 @@ export function tokenOf(data: string): string | undefined {
 /** Sends a request to the market's API. `path` is what follows `/api/`. */
 export type MarketRequest = (path: string, init?: RequestInit) => Promise<Response>;
 
-const patienceMs = 15_000;
-const olderSupervisor =
-  "The supervisor is of an older version, and gives subcommands no token. Set BAZAAR_TOKEN to the market's, or run `bazaar down` and start it again.";
+const slowReplyNoticeMs = 15_000;
+const olderSupervisorAdvice =
+  "The supervisor runs an older version, which gives subcommands no token. Set BAZAAR_TOKEN to the market's token, or run `bazaar down` and start it again.";
 
 /**
  * A function that sends requests as the operator of the market that runs now. `RESOURCE` in a path stands for the items.
- * It prints a notice if a reply is slow to begin, and `fetch` gives up after five silent minutes.
+ * It prints a notice if a reply is slow to begin, and `fetch` times out after five minutes without data.
  */
-export async function operatorOf(data: string): Promise<MarketRequest> {
-  const url = await urlOfRunning(data);
+export async function createOperatorClient(data: string): Promise<MarketRequest> {
+  const url = await runningMarketUrl(data);
   const cluster = readClusterFile(resolve(data));
   const resource = cluster?.kind === "valid" ? cluster.file.market.resource : "stocks";
-  const token = tokenOf(data);
+  const token = operatorToken(data);
   return async (path, init = {}) => {
     const headers = new Headers(init.headers);
     if (token !== undefined) headers.set("authorization", `Bearer ${token}`);
@@ -51,7 +51,7 @@ export async function operatorOf(data: string): Promise<MarketRequest> {
       console.error(
         `Still waiting for ${url}, for at most 5 minutes. \`bazaar status\` shows its processes.`,
       );
-    }, patienceMs);
+    }, slowReplyNoticeMs);
     try {
       return await fetch(`${url}/api/${path.replace("RESOURCE", resource)}`, { ...init, headers });
     } catch (error) {
@@ -70,7 +70,7 @@ export async function requestAsOperator(
   path: string,
   init: RequestInit = {},
 ): Promise<Response> {
-  return await (await operatorOf(data))(path, init);
+  return await (await createOperatorClient(data))(path, init);
 }
 
 /** Sends one request with a JSON body, or none, and returns the reply's `data`. An error becomes a `CommandFailure`. */
@@ -91,18 +91,18 @@ export async function callAsOperator<Data>(
   if (!response.ok)
     throw new CommandFailure(
       exitCodes.failure,
-      await messageOf(response),
-      isOlder ? [olderSupervisor] : advice,
+      await errorMessageOf(response),
+      isOlder ? [olderSupervisorAdvice] : advice,
     );
   return ((await response.json()) as { readonly data: Data }).data;
 }
 
 /** Removes the advice to retry with the same idempotency key, because each run of a subcommand uses a new key. */
-export const withoutAdviceOnKeys = (message: string): string =>
+export const withoutIdempotencyKeyAdvice = (message: string): string =>
   message.replace(/ To try again, use a new Idempotency-Key\b.*$/, "");
 
 /** The message of an error reply. */
-export async function messageOf(response: Response): Promise<string> {
+export async function errorMessageOf(response: Response): Promise<string> {
   const error = parseJsonObject(await response.text())?.error as { readonly message: string } | undefined;
-  return withoutAdviceOnKeys(error?.message ?? `The market answered with status ${response.status}.`);
+  return withoutIdempotencyKeyAdvice(error?.message ?? `The market answered with status ${response.status}.`);
 }

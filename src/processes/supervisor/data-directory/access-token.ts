@@ -27,7 +27,7 @@ export function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
 }
 
-function givenToken(): string | undefined {
+function tokenFromEnvironment(): string | undefined {
   return process.env.BAZAAR_TOKEN || undefined;
 }
 
@@ -45,14 +45,14 @@ function readText(path: string): string | undefined {
  * Returns the hash of the last BAZAAR_TOKEN, or `undefined` if there was none. A damaged file still protects the
  * market, but matches no token.
  */
-export function rememberedToken(directory: string): string | undefined {
+export function storedTokenHash(directory: string): string | undefined {
   const text = readText(join(directory, hashFile));
   return text === undefined || /^[0-9a-f]{64}$/.test(text) ? text : "0".repeat(64);
 }
 
 /** Stores the token's hash, or deletes the stored hash if `tokenHash` is `undefined`. */
-export function rememberToken(directory: string, tokenHash: string | undefined): void {
-  if (tokenHash === rememberedToken(directory)) return;
+export function storeTokenHash(directory: string, tokenHash: string | undefined): void {
+  if (tokenHash === storedTokenHash(directory)) return;
   if (tokenHash === undefined) rmSync(join(directory, hashFile));
   else writeDurably(join(directory, hashFile), `${tokenHash}\n`);
 }
@@ -60,14 +60,16 @@ export function rememberToken(directory: string, tokenHash: string | undefined):
 /** Whether the market will have a token if it listens on this address. `forgets` is set by `--no-token`. */
 export function hasToken(directory: string, host: string, forgets: boolean): boolean {
   return (
-    givenToken() !== undefined || !isLoopback(host) || (!forgets && rememberedToken(directory) !== undefined)
+    tokenFromEnvironment() !== undefined ||
+    !isLoopback(host) ||
+    (!forgets && storedTokenHash(directory) !== undefined)
   );
 }
 
 /** Determines the tokens for this start, and durably stores what later starts need. */
-export function settleTokens(directory: string, host: string, forgets: boolean): Tokens {
-  const given = givenToken();
-  if (given !== undefined || forgets) rememberToken(directory, given && hash("sha256", given));
+export function resolveTokens(directory: string, host: string, forgets: boolean): Tokens {
+  const given = tokenFromEnvironment();
+  if (given !== undefined || forgets) storeTokenHash(directory, given && hash("sha256", given));
   if (given !== undefined) return { token: given };
   if (!hasToken(directory, host, forgets)) return {};
   const tokenFile = join(directory, "token");
@@ -76,6 +78,6 @@ export function settleTokens(directory: string, host: string, forgets: boolean):
     token = randomBytes(24).toString("base64url");
     writeDurably(tokenFile, `${token}\n`);
   }
-  const earlierTokenHash = rememberedToken(directory);
+  const earlierTokenHash = storedTokenHash(directory);
   return { token, tokenFile, ...(earlierTokenHash !== undefined && { earlierTokenHash }) };
 }

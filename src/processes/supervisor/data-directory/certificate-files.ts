@@ -34,7 +34,10 @@ async function readPair(paths: CertificatePaths): Promise<Certificate | Problem>
 }
 
 /** Checks that a TLS server can use this certificate and key. */
-async function checked(pair: Certificate | Problem, paths: CertificatePaths): Promise<Certificate | Problem> {
+async function validatePair(
+  pair: Certificate | Problem,
+  paths: CertificatePaths,
+): Promise<Certificate | Problem> {
   if ("problem" in pair) return pair;
   // Loaded on demand, because most supervisors have no certificate.
   const { createSecureContext } = await import("node:tls");
@@ -54,17 +57,17 @@ async function checked(pair: Certificate | Problem, paths: CertificatePaths): Pr
 }
 
 /** Why clients refuse the certificate now, as the end of a sentence. */
-function invalidity({ validFromDate: from, validToDate: to }: X509Certificate): string | undefined {
+function validityProblem({ validFromDate: from, validToDate: to }: X509Certificate): string | undefined {
   if (Date.now() < from.getTime()) return `is not valid before ${from.toISOString()}`;
   return Date.now() > to.getTime() ? `expired at ${to.toISOString()}` : undefined;
 }
 
 /** Detects an overdue renewal. A failed renewal often leaves the files unchanged, so only the expiry date reveals it. */
-function overdue(leaf: X509Certificate): string | undefined {
+function renewalWarning(leaf: X509Certificate): string | undefined {
   const { validFromDate: from, validToDate: to } = leaf;
   const marginMs = Math.min(7 * dayMs, (to.getTime() - from.getTime()) / 10);
   const state =
-    invalidity(leaf) ?? (Date.now() > to.getTime() - marginMs && `expires at ${to.toISOString()}`);
+    validityProblem(leaf) ?? (Date.now() > to.getTime() - marginMs && `expires at ${to.toISOString()}`);
   return state ? `The certificate in use ${state}.` : undefined;
 }
 
@@ -89,7 +92,7 @@ export class CertificateFiles {
   /** Throws `CommandFailure` if the files cannot be used. */
   static async open({ cert, key }: CertificatePaths): Promise<CertificateFiles> {
     const paths = { cert: resolve(cert), key: resolve(key) };
-    const first = await checked(await readPair(paths), paths);
+    const first = await validatePair(await readPair(paths), paths);
     if ("problem" in first) throw usageFailure(first.problem, "docs/tls.md says what the two files contain.");
     return new CertificateFiles(paths, first);
   }
@@ -110,8 +113,8 @@ export class CertificateFiles {
       if ("problem" in found) return found.problem;
       if (found === used) return undefined;
       const leaf = new X509Certificate(found.cert);
-      if (invalidity(leaf) && !invalidity(inUse))
-        return `--tls-cert ${this.#paths.cert} ${invalidity(leaf)}.`;
+      if (validityProblem(leaf) && !validityProblem(inUse))
+        return `--tls-cert ${this.#paths.cert} ${validityProblem(leaf)}.`;
       [used, inUse, warned] = [found, leaf, undefined];
       use(used);
       return undefined;
@@ -121,11 +124,11 @@ export class CertificateFiles {
       seen = await readPair(this.#paths);
       if (isDeepStrictEqual(seen, before) && !isDeepStrictEqual(seen, handled)) {
         handled = seen;
-        found = await checked(seen, this.#paths);
+        found = await validatePair(seen, this.#paths);
       }
       const problem = adopt();
       const warning =
-        problem === undefined ? overdue(inUse) : `${problem} The earlier certificate stays in use.`;
+        problem === undefined ? renewalWarning(inUse) : `${problem} The earlier certificate stays in use.`;
       if (warning !== warned) {
         if (warning === undefined) use(used);
         else warn(warning);

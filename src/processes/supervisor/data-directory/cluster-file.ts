@@ -87,12 +87,12 @@ export function nextReplicaOf({ orders, nextReplica }: ClusterFile): number {
   return nextReplica ?? orders + 1;
 }
 
-const standings: readonly unknown[] = ["forming", "joining", "member", "leaving"];
+const replicaStandings: readonly unknown[] = ["forming", "joining", "member", "leaving"];
 
-function isReplicas(value: unknown): boolean {
+function isReplicaList(value: unknown): boolean {
   if (!Array.isArray(value) || value.length === 0) return false;
   return value.every(
-    ({ id, standing }) => Number.isSafeInteger(id) && id > 0 && standings.includes(standing),
+    ({ id, standing }) => Number.isSafeInteger(id) && id > 0 && replicaStandings.includes(standing),
   );
 }
 
@@ -132,17 +132,17 @@ export function parseClusterFile(text: string): ParsedClusterFile {
   const { format, cluster, engine, orders, market, marketHash: hash } = parsed as Record<string, unknown>;
   const problems: FileProblem[] = [];
   const add = (path: string, problem: string): number => problems.push({ path, problem });
-  const ofFormat = formatProblem(format);
-  if (ofFormat !== undefined) add("format", ofFormat);
+  const formatError = formatProblem(format);
+  if (formatError !== undefined) add("format", formatError);
   if (typeof cluster !== "string" || !/^[0-9a-f]{32}$/.test(cluster)) {
     add("cluster", "must be 32 hexadecimal digits");
   }
-  if (!engines.some((one) => one === engine)) add("engine", `must be ${engines.join(", ")}`);
+  if (!engines.some((one) => one === engine)) add("engine", `must be one of ${engines.join(", ")}`);
   if (typeof orders !== "number" || !orderCounts.includes(orders)) {
-    add("orders", `must be ${orderCounts.join(", ")}`);
+    add("orders", `must be one of ${orderCounts.join(", ")}`);
   }
   const { replicas, nextReplica } = parsed as Record<string, unknown>;
-  if (replicas !== undefined && !isReplicas(replicas))
+  if (replicas !== undefined && !isReplicaList(replicas))
     add("replicas", 'must be a list of replicas, each with "id" and "standing"');
   if (nextReplica !== undefined && !Number.isSafeInteger(nextReplica)) add("nextReplica", "must be a number");
   if (typeof hash !== "string" || !/^[0-9a-f]{64}$/.test(hash)) {

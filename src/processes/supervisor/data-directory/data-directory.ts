@@ -45,7 +45,7 @@ export const orderName = (id: number): string => `order-${id}`;
 export const warmUpFolder = "warm-up";
 
 /** Functions that write files whose formats this folder does not know. */
-export interface SystemFormats {
+export interface FileWriters {
   /** Create the directory of one replica, durably. */
   readonly format: (directory: string, identity: NewReplica) => Promise<void>;
   /** Write the commands that create this market to a file, durably. */
@@ -78,7 +78,8 @@ const secretFile = "secret";
 /** The commands that create a market with many items. */
 const bootstrapFileName = "founding";
 /** Files that a directory without a cluster may contain: the lock, and leftovers of an interrupted creation. */
-const leftovers = /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock)$/;
+const leftoverPattern =
+  /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock)$/;
 /** Entries that systems and tools put into an empty volume or folder. */
 const systemEntries = {
   unix: /^(lost\+found|\.snap(shots?)?|\.zfs|\.Trash(-\d+)?|\.nfs[0-9a-f]+|\.directory|a?quota\.(user|group))$/,
@@ -90,12 +91,12 @@ const systemEntries = {
 };
 
 const isIgnored = (entry: string): boolean =>
-  [leftovers, ...Object.values(systemEntries)].some((pattern) => pattern.test(entry));
+  [leftoverPattern, ...Object.values(systemEntries)].some((pattern) => pattern.test(entry));
 
 const isReplica = (entry: string): boolean => /^order-\d+$/.test(entry);
 
 /** Runs an operation on the directory. A system error, such as a missing permission, becomes a `CommandFailure` with this advice. */
-function accessing<T>(directory: string, advice: string, use: () => T): T {
+function withDirectoryErrors<T>(directory: string, advice: string, use: () => T): T {
   try {
     return use();
   } catch (error) {
@@ -126,7 +127,7 @@ function makePrivate(directory: string): void {
  * has other files.
  */
 export function prepareDirectory(directory: string): void {
-  accessing(directory, "Choose another directory with `bazaar up --data DIR`.", () => {
+  withDirectoryErrors(directory, "Choose another directory with `bazaar up --data DIR`.", () => {
     makeDirectory(directory, 0o700);
     const entries = readdirSync(directory);
     if (!entries.includes(clusterJson) && !entries.includes(creatingMarker))
@@ -137,17 +138,17 @@ export function prepareDirectory(directory: string): void {
 
 /** Create the directory if it does not exist. Throws `CommandFailure` if it contains anything but an interrupted restore. */
 export function prepareForRestore(directory: string): void {
-  const entries = accessing(directory, "Choose another directory with --data DIR.", () => {
+  const entries = withDirectoryErrors(directory, "Choose another directory with --data DIR.", () => {
     makeDirectory(directory, 0o700);
     return readdirSync(directory);
   });
   const advice = "Restore into an empty or new directory with --data DIR. Nothing was changed.";
   if (entries.includes(clusterJson)) throw usageFailure(`${directory} already contains a market.`, advice);
-  const some = entries.filter((entry) => !isIgnored(entry)).slice(0, 3);
-  if (some.length > 0 && !entries.includes(restoringMarker)) {
-    throw usageFailure(`${directory} is not empty (it contains ${some.join(", ")}).`, advice);
+  const examples = entries.filter((entry) => !isIgnored(entry)).slice(0, 3);
+  if (examples.length > 0 && !entries.includes(restoringMarker)) {
+    throw usageFailure(`${directory} is not empty (it contains ${examples.join(", ")}).`, advice);
   }
-  accessing(directory, advice, () => makePrivate(directory));
+  withDirectoryErrors(directory, advice, () => makePrivate(directory));
 }
 
 export const isBeingRestored = (directory: string): boolean => existsSync(join(directory, restoringMarker));
@@ -156,7 +157,7 @@ export const isBeingRestored = (directory: string): boolean => existsSync(join(d
 export function refuseInterruptedRestore(directory: string): void {
   if (isBeingRestored(directory)) {
     throw usageFailure(
-      `A backup was being restored in ${directory}, and that was interrupted.`,
+      `A restore into ${directory} was interrupted.`,
       `Restore it again with \`bazaar restore FILE --data ${directory}\`.`,
     );
   }
@@ -166,15 +167,15 @@ function refuseOtherFiles(directory: string, entries: readonly string[]): void {
   const others = entries.filter((entry) => !isIgnored(entry));
   if (others.length === 0) return;
   refuseInterruptedRestore(directory);
-  const some = others.slice(0, 3).join(", ");
+  const examples = others.slice(0, 3).join(", ");
   if (others.some(isReplica)) {
     throw usageFailure(
-      `${directory} contains replicas (${some}) but no ${clusterJson}, so it cannot be started.`,
+      `${directory} contains replicas (${examples}) but no ${clusterJson}, so it cannot be started.`,
       `Restore its ${clusterJson}, or create a new market in another directory with \`bazaar up --data DIR\`. Nothing was changed.`,
     );
   }
   throw usageFailure(
-    `${directory} is neither empty nor a data directory of Bazaar (it contains ${some}).`,
+    `${directory} is neither empty nor a data directory of Bazaar (it contains ${examples}).`,
     "Choose an empty or new directory with `bazaar up --data DIR`.",
   );
 }
@@ -196,7 +197,7 @@ export function readClusterFile(directory: string): ParsedClusterFile | undefine
  * `requested`.
  */
 export function readCluster(directory: string, requested: RequestedCluster): OpenedCluster | undefined {
-  if (!holdsCluster(directory)) return undefined;
+  if (!containsCluster(directory)) return undefined;
   const path = join(directory, clusterJson);
   const parsed = readClusterFile(directory);
   if (parsed === undefined) throw new OperatingFailure("storage", `${path} cannot be read.`);
@@ -227,7 +228,7 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
         : []),
       engine === (requested.engine ?? "embedded")
         ? "Leave the flag out to continue with this market, or create a new one with another --data DIR."
-        : `Continue with this market by --log ${engine}${isExternal(engine) ? "://HOST" : ""}, or create a new one with another --data DIR.`,
+        : `Start this market with --log ${engine}${isExternal(engine) ? "://HOST" : ""}, or create a new one with another --data DIR.`,
     );
   }
   rmSync(join(directory, creatingMarker), { force: true });
@@ -247,7 +248,7 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
 export function bootstrapFileOf(
   directory: string,
   { engine, market }: ClusterFile,
-  writeBootstrapFile: SystemFormats["writeBootstrapFile"],
+  writeBootstrapFile: FileWriters["writeBootstrapFile"],
 ): string | undefined {
   if (engine === "course" || (definitionHead(market) === market && market.itemCount === undefined))
     return undefined;
@@ -261,7 +262,7 @@ export function rewriteCluster(directory: string, file: ClusterFile): void {
   writeDurably(join(directory, clusterJson), `${JSON.stringify(file, undefined, 2)}\n`);
 }
 
-export function holdsCluster(directory: string): boolean {
+export function containsCluster(directory: string): boolean {
   return existsSync(join(directory, clusterJson));
 }
 
@@ -269,13 +270,13 @@ export function holdsCluster(directory: string): boolean {
  * Throws `CommandFailure` if the creation of another market was interrupted here: the default market must not silently
  * replace it.
  */
-export function refuseInterrupted(directory: string, defaultMarket: MarketDefinition): void {
+export function refuseInterruptedCreation(directory: string, defaultMarket: MarketDefinition): void {
   const path = join(directory, creatingMarker);
   // Markers of earlier versions do not name the market.
   const [, name] = existsSync(path) ? (marketLine.exec(readFileSync(path, "utf8")) ?? []) : [];
   if (name === undefined || name === JSON.stringify(defaultMarket.name)) return;
   throw usageFailure(
-    `The market ${name} was being created in ${directory}, and that was interrupted.`,
+    `The creation of the market ${name} in ${directory} was interrupted.`,
     "Create it again with the same --market, or create another market with another --data DIR. The market had no orders yet.",
   );
 }
@@ -318,7 +319,7 @@ async function buildCluster(
     engine,
     orders,
     ...others,
-    ...(host && ofHost(host, bootstrapIds)),
+    ...(host && hostFields(host, bootstrapIds)),
   };
   rewriteCluster(directory, file);
   rmSync(join(directory, marker.name), { force: true });
@@ -331,7 +332,7 @@ export function replicaIds(orders: number, host: HostIdentity | undefined): read
   return Array.from({ length: orders }, (_, i) => first + i);
 }
 
-function ofHost(
+function hostFields(
   host: HostIdentity,
   ids: readonly number[],
 ): Pick<ClusterFile, "host" | "replicas" | "nextReplica"> {
@@ -344,7 +345,7 @@ export async function joinCluster(
   directory: string,
   shared: ClusterFile,
   joining: NewCluster,
-  { format }: Pick<SystemFormats, "format">,
+  { format }: Pick<FileWriters, "format">,
 ): Promise<OpenedCluster> {
   const text = `This host is joining a market; see cluster.json when it is done.\nIts market: ${JSON.stringify(shared.market.name)}\n`;
   const marker = { name: creatingMarker, text };
@@ -361,7 +362,7 @@ export async function createCluster(
   market: MarketDefinition,
   { orders, secret }: { readonly orders: number; readonly secret: string },
   engine: Engine,
-  { format, writeBootstrapFile }: SystemFormats,
+  { format, writeBootstrapFile }: FileWriters,
   external?: { readonly host: HostIdentity; readonly beginLog: (cluster: string) => Promise<void> },
 ): Promise<OpenedCluster> {
   const text = `A cluster is being created here; see cluster.json when it is done.\nIts market: ${JSON.stringify(market.name)}\n`;

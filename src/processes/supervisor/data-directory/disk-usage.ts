@@ -1,5 +1,5 @@
 /**
- * How large a host's data is, and how much space its disk has left. Nothing here blocks, because the supervisor must keep
+ * Measures the size of a host's data and the free space on its disk. Nothing here blocks, because the supervisor must keep
  * answering while a disk hangs.
  */
 import { lstat, readdir, stat, statfs } from "node:fs/promises";
@@ -14,14 +14,14 @@ const diskLimits = { freeBytesMin: 1024 ** 3, fullInSecondsMin: 4 * 24 * 3_600 }
 
 /** `stat` counts blocks of this size on every file system. */
 const statBlockBytes = 512;
-const answerWithinMs = 100;
+const measurementTimeoutMs = 100;
 /** A measurement is reused for this long. */
-const freshMs = 1_000;
+const measurementCacheMs = 1_000;
 /** The disk's fill rate is measured over a window between `minMs` and `maxMs` long. */
 const trend = { everyMs: 5 * 60_000, minMs: 3_600_000, maxMs: 6 * 3_600_000 } as const;
 
 /** Whether disk space is so low, or shrinking so fast, that the operator should free some. */
-export function isDiskShort({ freeBytes, fullInSeconds = Number.POSITIVE_INFINITY }: DiskUsage): boolean {
+export function isDiskSpaceLow({ freeBytes, fullInSeconds = Number.POSITIVE_INFINITY }: DiskUsage): boolean {
   return freeBytes < diskLimits.freeBytesMin || fullInSeconds < diskLimits.fullInSecondsMin;
 }
 
@@ -36,10 +36,10 @@ async function bytesOf(path: string, statOf = lstat): Promise<number> {
 
 /**
  * Measures a data directory. A replica's directory may be a mount or a link to another disk: then its files count too, and
- * the space is that of the disk with the least left. Rejects if the directory cannot be read.
+ * the free space is that of the disk with the least. Rejects if the directory cannot be read.
  */
 export async function measureDisk(directory: string): Promise<DiskUsage> {
-  let tightest = await statfs(directory);
+  let fullest = await statfs(directory);
   let dataBytes = 0;
   for (const name of await readdir(directory)) {
     if (name === warmUpFolder) continue;
@@ -47,9 +47,9 @@ export async function measureDisk(directory: string): Promise<DiskUsage> {
     const isReplica = /^order-\d+$/.test(name);
     dataBytes += await bytesOf(path, isReplica ? stat : lstat);
     const disk = isReplica ? await statfs(path).catch(() => undefined) : undefined;
-    if (disk !== undefined && disk.bavail * disk.bsize < tightest.bavail * tightest.bsize) tightest = disk;
+    if (disk !== undefined && disk.bavail * disk.bsize < fullest.bavail * fullest.bsize) fullest = disk;
   }
-  const { bavail, blocks, bsize } = tightest;
+  const { bavail, blocks, bsize } = fullest;
   return { dataBytes, freeBytes: bavail * bsize, totalBytes: blocks * bsize };
 }
 
@@ -68,7 +68,7 @@ export class DiskMonitor {
   readonly #timer = setInterval(() => void this.usage(), trend.everyMs).unref();
   #history: { readonly atMs: number; readonly freeBytes: number }[] = [];
   #latest: DiskUsage | undefined;
-  #answered: Promise<unknown> | undefined;
+  #pendingMeasurement: Promise<unknown> | undefined;
   #staleAtMs = 0;
 
   /** `now` returns monotonic milliseconds. */
@@ -79,8 +79,9 @@ export class DiskMonitor {
 
   /** Measures the disk usage. If the disk is slow to respond, returns the previous measurement, or `undefined` without one. */
   async usage(): Promise<DiskUsage | undefined> {
-    if (this.#now() >= this.#staleAtMs) this.#answered = within(answerWithinMs, this.#refresh());
-    await this.#answered;
+    if (this.#now() >= this.#staleAtMs)
+      this.#pendingMeasurement = within(measurementTimeoutMs, this.#refresh());
+    await this.#pendingMeasurement;
     return this.#latest;
   }
 
@@ -93,7 +94,7 @@ export class DiskMonitor {
     this.#staleAtMs = Number.POSITIVE_INFINITY;
     const usage = await this.#measure().catch(() => undefined);
     this.#latest = usage && { ...usage, ...this.#forecast(usage) };
-    this.#staleAtMs = this.#now() + freshMs;
+    this.#staleAtMs = this.#now() + measurementCacheMs;
   }
 
   #forecast({ freeBytes }: DiskUsage): Pick<DiskUsage, "fullInSeconds"> {

@@ -6,27 +6,27 @@
  */
 import { statfsSync } from "node:fs";
 
-const network =
+const networkProblem =
   "it is on a network file system, whose locks and syncs are not reliable: use a local file system";
-const copying =
+const copyOnWriteProblem =
   "its file system does not write in place (copy-on-write): when the disk is full, replicas crash instead of refusing orders";
-const memory = "it is in memory, and is lost when the machine restarts";
+const inMemoryProblem = "it is in memory, and is lost when the machine restarts";
 
 /** Keyed by the type numbers of statfs(2); the number of ZFS is from its source code. */
-const unfit: ReadonlyMap<number, string> = new Map([
-  [0x6969, network], // NFS
-  [0x517b, network], // SMB, three versions
-  [0xff534d42, network],
-  [0xfe534d42, network],
-  [0x00c36400, network], // Ceph
-  [0x9123683e, copying], // btrfs
-  [0x2fc12fc1, copying], // ZFS
-  [0x01021994, memory], // tmpfs
+const problemsByType: ReadonlyMap<number, string> = new Map([
+  [0x6969, networkProblem], // NFS
+  [0x517b, networkProblem], // SMB, three versions
+  [0xff534d42, networkProblem],
+  [0xfe534d42, networkProblem],
+  [0x00c36400, networkProblem], // Ceph
+  [0x9123683e, copyOnWriteProblem], // btrfs
+  [0x2fc12fc1, copyOnWriteProblem], // ZFS
+  [0x01021994, inMemoryProblem], // tmpfs
 ]);
 
 const typeOf = (directory: string): number => statfsSync(directory).type;
 
 /** Explains why a directory's file system is unsuitable. Returns `undefined` if no problem is known. */
 export function fileSystemProblem(directory: string, type = typeOf): string | undefined {
-  return process.platform === "linux" ? unfit.get(type(directory)) : undefined;
+  return process.platform === "linux" ? problemsByType.get(type(directory)) : undefined;
 }

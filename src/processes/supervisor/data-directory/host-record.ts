@@ -1,4 +1,4 @@
-/** How a host describes itself to the others, on the engine that keeps the log. */
+/** The record that each host publishes for the other hosts, on the engine that keeps the log. */
 import type { ServiceAddress } from "../../../lib/net/address.ts";
 
 export interface HostRecord {
@@ -8,7 +8,7 @@ export interface HostRecord {
   /** The port for requests of other supervisors. */
   readonly controlPort: number;
   readonly orders: readonly { readonly id: number; readonly name: string; readonly port: number }[];
-  /** The host's wall clock, in Unix milliseconds. Changes as long as the host runs. */
+  /** The heartbeat: the host's wall clock, in Unix milliseconds. It keeps changing while the host runs. */
   readonly beat: number;
   /** The id of the host's market. Hosts of older versions announce neither this field nor the following ones. */
   readonly cluster?: string;

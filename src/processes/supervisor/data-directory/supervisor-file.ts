@@ -1,6 +1,6 @@
 /**
- * `supervisor.json`: how to reach the supervisor of a data directory. It exists while a supervisor runs, and remains if
- * that was killed.
+ * `supervisor.json`: how to reach the supervisor of a data directory. It exists while a supervisor runs, and is left
+ * behind if the supervisor is killed.
  */
 
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
@@ -17,9 +17,9 @@ export interface SupervisorFile {
   readonly run: string;
   /** The path of the control socket. */
   readonly socket: string;
-  /** Where the subcommands reach the market's API: its public address or, if that speaks TLS, its plain port on loopback. */
+  /** Where the subcommands reach the market's API: its public address or, if that uses TLS, its plain port on loopback. */
   readonly url: string;
-  /** The public address, if it speaks TLS. */
+  /** The public address, if it uses TLS. */
   readonly publicUrl?: string;
   /** The token that gives subcommands on this machine every permission. Older supervisors have none. */
   readonly localToken?: string;

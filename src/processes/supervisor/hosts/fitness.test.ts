@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isClockContradicted, isPoorlyReached } from "./fitness.ts";
+import { hasBetterConnectedCandidate, isClockOutlier } from "./fitness.ts";
 
 test("a host's clock counts as wrong only if a majority of running hosts agrees on another time", () => {
   const hour = 3_600_000;
@@ -15,12 +15,12 @@ test("a host's clock counts as wrong only if a majority of running hosts agrees 
     [[hour, hour, 0], false],
     [[hour, hour, hour, 0], true],
   ] as const)
-    assert.equal(isClockContradicted(offsets), expected, `${offsets}`);
+    assert.equal(isClockOutlier(offsets), expected, `${offsets}`);
 });
 
 test("a replica counts as poorly reachable only if more hosts can reach another candidate for leader", () => {
   const poor = (...hosts: { reaches?: number[]; candidates?: number[] }[]) =>
-    [1, 11].filter((id) => isPoorlyReached(id, hosts));
+    [1, 11].filter((id) => hasBetterConnectedCandidate(id, hosts));
   assert.deepEqual(poor({ reaches: [1, 11], candidates: [1] }, { reaches: [11], candidates: [11] }), [1]);
   assert.deepEqual(poor({ reaches: [1, 11], candidates: [1] }, { reaches: [11], candidates: [] }), []);
   assert.deepEqual(poor({ reaches: [1], candidates: [1] }, { reaches: [11], candidates: [11] }), []);

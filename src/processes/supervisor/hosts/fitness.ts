@@ -11,7 +11,7 @@ export const clockToleranceMs = 5_000;
  * Whether a majority of the running hosts disagrees with this host's clock. `offsetsMs` is how far each other host's
  * clock is ahead.
  */
-export function isClockContradicted(offsetsMs: readonly number[]): boolean {
+export function isClockOutlier(offsetsMs: readonly number[]): boolean {
   const agree = (a: number, b: number): boolean => Math.abs(a - b) <= clockToleranceMs;
   const against = offsetsMs.filter((offset) => !agree(offset, 0));
   return against.some(
@@ -22,20 +22,20 @@ export function isClockContradicted(offsetsMs: readonly number[]): boolean {
 /** All hosts that run, this one included. */
 type Hosts = readonly Pick<HostRecord, "reaches" | "candidates">[];
 
-const reachedBy = (id: number, hosts: Hosts): number =>
+const countHostsReaching = (id: number, hosts: Hosts): number =>
   hosts.filter(({ reaches }) => reaches?.includes(id)).length;
 
 /** Whether more hosts reach some other replica that could lead. */
-export function isPoorlyReached(replica: number, hosts: Hosts): boolean {
+export function hasBetterConnectedCandidate(replica: number, hosts: Hosts): boolean {
   return hosts.some(({ candidates = [] }) =>
-    candidates.some((id) => reachedBy(id, hosts) > reachedBy(replica, hosts)),
+    candidates.some((id) => countHostsReaching(id, hosts) > countHostsReaching(replica, hosts)),
   );
 }
 
 /** Whether a replica outside `own` could lead, and is reachable from at least as many hosts as any replica in `own`. */
 export function hasSuccessor(own: readonly number[], hosts: Hosts): boolean {
-  const needed = Math.max(0, ...own.map((id) => reachedBy(id, hosts)));
+  const needed = Math.max(0, ...own.map((id) => countHostsReaching(id, hosts)));
   return hosts.some(({ candidates = [] }) =>
-    candidates.some((id) => !own.includes(id) && reachedBy(id, hosts) >= needed),
+    candidates.some((id) => !own.includes(id) && countHostsReaching(id, hosts) >= needed),
   );
 }

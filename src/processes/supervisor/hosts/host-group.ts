@@ -1,5 +1,5 @@
 /**
- * This host as a part of a market that several hosts run: announces it, follows the others, and answers their supervisors.
+ * Coordinates this host with the market's other hosts: publishes its record, tracks theirs, and answers their supervisors.
  */
 import { createHmac } from "node:crypto";
 import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
@@ -8,9 +8,9 @@ import type { WatchLevel } from "../../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../../protocol/timeline.ts";
 import { type ObservedEngine, observeEngine } from "../../../replication/external/observed-engine.ts";
 import { openEngine } from "../../../replication/external/open-engine.ts";
-import type { HostStatus } from "../children/joined-status.ts";
 import type { Layout } from "../children/layout.ts";
-import type { Elsewhere, HostFindings, Supervisor } from "../children/supervisor.ts";
+import type { HostStatus } from "../children/merge-host-statuses.ts";
+import type { HostProblems, RemoteHosts, Supervisor } from "../children/supervisor.ts";
 import {
   type ControlKind,
   type ControlReply,
@@ -25,12 +25,12 @@ import { type ControlledMarket, handleControlRequest } from "../requests/control
 import { clockToleranceMs } from "./fitness.ts";
 import { hostMetrics } from "./host-metrics.ts";
 import { HostRegistry, type KnownHost } from "./host-registry.ts";
-import { LeaderAdvice } from "./leader-advice.ts";
+import { LeaderEligibility } from "./leader-eligibility.ts";
 import { OtherHosts } from "./other-hosts.ts";
 import { routeRequest } from "./route-request.ts";
 
 /** Derives the encryption key for connections between hosts from the market's secret. */
-export const hostsKey = (secret: string): string =>
+export const deriveInterHostKey = (secret: string): string =>
   createHmac("sha256", secret).update("connections between hosts").digest("hex");
 
 export interface HostGroupOptions {
@@ -45,16 +45,16 @@ export interface HostGroupOptions {
   readonly publish: (event: TimelineEvent) => void;
 }
 
-export class HostGroup implements Elsewhere {
+export class HostGroup implements RemoteHosts {
   readonly #options: HostGroupOptions;
   readonly #engine: ObservedEngine;
   readonly #others: OtherHosts;
   readonly #registry: HostRegistry;
-  readonly #advice = new LeaderAdvice();
+  readonly #eligibility = new LeaderEligibility();
   readonly #server: ControlServer;
   #up = new Set<string>();
   /** The addresses and states of the other hosts, as this host's processes last heard them. */
-  #announced = "";
+  #lastHostStates = "";
 
   private constructor(options: HostGroupOptions, server: ControlServer) {
     const { url, control, supervisor } = options;
@@ -66,11 +66,11 @@ export class HostGroup implements Elsewhere {
     this.#others = new OtherHosts(control.key, options.publish);
     this.#registry = new HostRegistry({
       engine: this.#engine,
-      self: () => this.#record(),
-      answers: (record) => this.#others.answers(record),
-      synced: (self, others) => this.#synced(self, others),
+      self: () => this.#buildOwnRecord(),
+      answers: (record) => this.#others.isResponding(record),
+      synced: (self, others) => this.#onSynced(self, others),
     });
-    supervisor.elsewhere = this;
+    supervisor.remoteHosts = this;
   }
 
   /** Resolves when the other hosts are known. */
@@ -94,14 +94,14 @@ export class HostGroup implements Elsewhere {
   }
 
   get hasSuccessor(): boolean {
-    return this.#advice.hasSuccessor;
+    return this.#eligibility.hasSuccessor;
   }
 
   statuses(): Promise<readonly HostStatus[]> {
     return this.#others.statuses();
   }
 
-  findings(): HostFindings {
+  problems(): HostProblems {
     const engineProblem = this.#engine.problem();
     const clockOffsets = this.#registry.others.flatMap(({ record: { name }, clockOffsetMs = 0 }) =>
       Math.abs(clockOffsetMs) > clockToleranceMs
@@ -125,7 +125,7 @@ export class HostGroup implements Elsewhere {
   }
 
   async request(request: ControlRequest<Exclude<ControlKind, "watch">>): Promise<ControlReply> {
-    if (request.verb === "member-add" && (await this.#record()).isLogLost === true)
+    if (request.verb === "member-add" && (await this.#buildOwnRecord()).isLogLost === true)
       return refused("The log is lost, and a new replica would fail too. `bazaar status` says what to do.");
     const retired = request.verb === "member-remove" ? await this.#retire(request.name) : undefined;
     return retired ?? (await routeRequest(this.#options.market(), this.#others, request));
@@ -161,7 +161,7 @@ export class HostGroup implements Elsewhere {
       )?.record.name;
       if (owner === undefined) return undefined;
       return refused(
-        `${name} belongs to the host ${owner}, which does not answer. If that is gone for good, use \`bazaar member remove ${owner}\`.`,
+        `${name} belongs to the host ${owner}, which does not answer. If that host is gone for good, use \`bazaar member remove ${owner}\`.`,
       );
     }
     try {
@@ -169,17 +169,17 @@ export class HostGroup implements Elsewhere {
       return done(`the host ${name} and its replicas were removed; it joins again if it is started`);
     } catch (error) {
       return refused(
-        `The engine did not remove ${name}: ${(error as Error).message}. Try again when it works.`,
+        `The engine did not remove ${name}: ${(error as Error).message}. Try again when the engine is available.`,
       );
     }
   }
 
-  async #record(): Promise<Omit<HostRecord, "beat">> {
+  async #buildOwnRecord(): Promise<Omit<HostRecord, "beat">> {
     const { name, cluster, layout, control, supervisor } = this.#options;
     const { processes } = await supervisor.status();
     const working = processes.filter(({ up, silent }) => up && silent !== true);
     const canLead = ({ role, state, diskFull }: (typeof processes)[number]): boolean =>
-      role === "order" && state !== "recovering" && diskFull !== true && !this.#advice.hasWrongClock;
+      role === "order" && state !== "recovering" && diskFull !== true && !this.#eligibility.hasWrongClock;
     return {
       name,
       cluster,
@@ -198,14 +198,14 @@ export class HostGroup implements Elsewhere {
     };
   }
 
-  #synced(self: Omit<HostRecord, "beat">, hosts: readonly KnownHost[]): void {
+  #onSynced(self: Omit<HostRecord, "beat">, hosts: readonly KnownHost[]): void {
     const { supervisor, name } = this.#options;
     // Ignore a stale record: it is stored on the same engine as the log, and may be just as outdated.
     for (const { record, isCurrent } of hosts) if (isCurrent) supervisor.reached(record.highestPosition ?? 0);
-    const before = this.#advice.obstacle;
-    for (const [id, fitness] of this.#advice.judge(self, hosts))
+    const before = this.#eligibility.obstacle;
+    for (const [id, fitness] of this.#eligibility.evaluate(self, hosts))
       supervisor.process(orderName(id))?.set({ kind: "fitness", fitness });
-    const { obstacle } = this.#advice;
+    const { obstacle } = this.#eligibility;
     if (obstacle !== undefined && obstacle !== before) this.#warn(name, obstacle);
     const states = JSON.stringify(
       hosts.map(({ record, isUp, isAbandoned }) => [
@@ -217,16 +217,17 @@ export class HostGroup implements Elsewhere {
         isAbandoned,
       ]),
     );
-    if (states !== this.#announced) this.#changed(hosts);
-    this.#announced = states;
+    if (states !== this.#lastHostStates) this.#onHostsChanged(hosts);
+    this.#lastHostStates = states;
   }
 
-  #changed(hosts: readonly KnownHost[]): void {
+  #onHostsChanged(hosts: readonly KnownHost[]): void {
     const { supervisor, layout } = this.#options;
     this.#others.setHosts(hosts);
-    supervisor.replicasElsewhereChanged(layout.orders, this.orders);
+    supervisor.remoteReplicasChanged(layout.orders, this.orders);
     const up = new Set(hosts.flatMap(({ record, isUp }) => (isUp ? [record.name] : [])));
-    for (const name of up) if (!this.#up.has(name)) this.#warn(name, "this host runs the market too");
+    for (const name of up)
+      if (!this.#up.has(name)) this.#warn(name, "this host is up and part of the market");
     for (const name of this.#up) if (!up.has(name)) this.#warn(name, "this host does not answer any more");
     this.#up = up;
   }

@@ -6,9 +6,9 @@
 import type { Engine } from "../../../replication/external/port/engine.ts";
 import { type HostRecord, hostKey, hostsPrefix } from "../data-directory/host-record.ts";
 
-const renewMs = 1_000;
+const heartbeatIntervalMs = 1_000;
 /** A record that has not changed for this long is out of date. */
-export const currentForMs = 3_000;
+export const recordStaleAfterMs = 3_000;
 const silentAfterMs = 5_000;
 /** The replicas of a host that has been silent for this long no longer hold back the log's trimming and new rules. */
 const abandonedAfterMs = 24 * 60 * 60_000;
@@ -24,7 +24,7 @@ export interface KnownHost {
   readonly clockOffsetMs: number | undefined;
 }
 
-interface Observed {
+interface HostObservation {
   record: HostRecord;
   changedAt: number;
   heardAt: number;
@@ -43,11 +43,11 @@ export interface HostRegistryOptions {
 }
 
 const never = Number.NEGATIVE_INFINITY;
-const isOld = ({ beat }: HostRecord): boolean => Date.now() - beat > abandonedAfterMs;
+const isAbandonedRecord = ({ beat }: HostRecord): boolean => Date.now() - beat > abandonedAfterMs;
 
 export class HostRegistry {
   readonly #options: HostRegistryOptions;
-  readonly #observed = new Map<string, Observed>();
+  readonly #observed = new Map<string, HostObservation>();
   /** When the last successful read of the records began. */
   #readAt = never;
   #timer: NodeJS.Timeout | undefined;
@@ -61,9 +61,9 @@ export class HostRegistry {
     const now = performance.now();
     return Array.from(this.#observed.values(), ({ record, changedAt, heardAt, clockOffsetMs }) => {
       const isUp = now - heardAt < silentAfterMs;
-      const isCurrent = now - changedAt < currentForMs;
+      const isCurrent = now - changedAt < recordStaleAfterMs;
       // If the host was ever seen running, its silence is measured with this host's monotonic clock.
-      const isAbandoned = heardAt === never ? isOld(record) : now - heardAt > abandonedAfterMs;
+      const isAbandoned = heardAt === never ? isAbandonedRecord(record) : now - heardAt > abandonedAfterMs;
       return { record, isUp, isCurrent, isAbandoned, clockOffsetMs: isCurrent ? clockOffsetMs : undefined };
     });
   }
@@ -71,7 +71,7 @@ export class HostRegistry {
   /** Starts the periodic sync, and resolves after the first round. */
   async start(): Promise<void> {
     await this.#sync();
-    if (!this.#closed) this.#timer = setTimeout(() => void this.start(), renewMs);
+    if (!this.#closed) this.#timer = setTimeout(() => void this.start(), heartbeatIntervalMs);
   }
 
   /** Removes the record of a host that is gone. Rejects if the engine's request fails. */
@@ -108,7 +108,7 @@ export class HostRegistry {
         if (!records.some((record) => record.name === name)) this.#observed.delete(name);
       this.#readAt = readAt;
     }
-    for (const observed of this.#observed.values()) void this.#askIfSilent(observed);
+    for (const observed of this.#observed.values()) void this.#probeIfSilent(observed);
     if (!this.#closed) synced(self, this.others);
   }
 
@@ -117,7 +117,7 @@ export class HostRegistry {
     const observed = this.#observed.get(record.name);
     if (observed === undefined) {
       // A record that is seen for the first time may be stale. Its host counts as up until the record is seen not to change.
-      const heardAt = isOld(record) ? never : now;
+      const heardAt = isAbandonedRecord(record) ? never : now;
       this.#observed.set(record.name, {
         record,
         changedAt: never,
@@ -128,13 +128,14 @@ export class HostRegistry {
     } else if (observed.record.beat !== record.beat) {
       // The record was written between the previous read and now.
       const sinceMs = now - this.#readAt;
-      const clockOffsetMs = sinceMs < currentForMs ? record.beat + sinceMs / 2 - Date.now() : undefined;
+      const clockOffsetMs = sinceMs < recordStaleAfterMs ? record.beat + sinceMs / 2 - Date.now() : undefined;
       Object.assign(observed, { record, changedAt: now, heardAt: now, clockOffsetMs });
     }
   }
 
-  async #askIfSilent(observed: Observed): Promise<void> {
-    if (observed.isAsked || this.#closed || performance.now() - observed.heardAt < 1.5 * renewMs) return;
+  async #probeIfSilent(observed: HostObservation): Promise<void> {
+    if (observed.isAsked || this.#closed || performance.now() - observed.heardAt < 1.5 * heartbeatIntervalMs)
+      return;
     observed.isAsked = true;
     if (await this.#options.answers(observed.record)) observed.heardAt = performance.now();
     observed.isAsked = false;

@@ -2,20 +2,20 @@
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, usageFailure } from "../../../lib/command-line/command-failure.ts";
-import type { OutsideAddress } from "../children/layout.ts";
+import type { InterHostAddress } from "../children/layout.ts";
 import type { ClusterFile, HostIdentity } from "../data-directory/cluster-file.ts";
 import type { OpenedCluster } from "../data-directory/data-directory.ts";
-import { hostsKey } from "./host-group.ts";
+import { deriveInterHostKey } from "./host-group.ts";
 import { ownAddress } from "./own-address.ts";
 import {
+  allocateHostNumber,
   beginLog,
   claimLog,
   hasMarket,
-  hostNumber,
   isBootstrapped,
   isRestored,
   marketToJoin,
-  requireUnused,
+  requireUnusedLog,
   sharedToken,
   shareToken,
 } from "./shared-market.ts";
@@ -28,7 +28,7 @@ interface Creator {
   readonly isStopping: () => boolean;
 }
 
-const waitStepMs = 1_000;
+const pollIntervalMs = 1_000;
 
 export interface HostFlags {
   /** The address of the engine. */
@@ -68,22 +68,27 @@ export class HostSetup {
   /** Called if the data directory has no market yet. Changes nothing but the engine's list of hosts. */
   async begin(): Promise<FirstStart> {
     const { url, joins, secret } = this.#flags;
-    const whereItIs = "It is in the file `secret` in the data directory of each host that runs the market.";
+    const secretLocationHint =
+      "It is in the file `secret` in the data directory of each host that runs the market.";
     if (secret !== undefined && !/^[0-9a-f]{64}$/.test(secret))
-      throw usageFailure("BAZAAR_SECRET must be 64 hexadecimal digits.", whereItIs);
+      throw usageFailure("BAZAAR_SECRET must be 64 hexadecimal digits.", secretLocationHint);
     if (joins && secret === undefined)
-      throw usageFailure("--join needs the market's secret in BAZAAR_SECRET.", whereItIs);
-    if (!joins || secret === undefined || (await this.#createsOrWaits())) {
-      await requireUnused(url);
+      throw usageFailure("--join needs the market's secret in BAZAAR_SECRET.", secretLocationHint);
+    if (!joins || secret === undefined || (await this.#shouldCreateMarket())) {
+      await requireUnusedLog(url);
       return { host: await this.#identity(), ...(secret !== undefined && { secret }) };
     }
     const shared = await marketToJoin(url, secret);
     return { host: await this.#identity(), shared, secret, tokenHash: await sharedToken(url) };
   }
 
-  async outside({ number }: HostIdentity, secret: string): Promise<OutsideAddress> {
+  async outside({ number }: HostIdentity, secret: string): Promise<InterHostAddress> {
     const { url, address } = this.#flags;
-    return { address: address ?? (await ownAddress(url)), key: hostsKey(secret), hostNumber: number };
+    return {
+      address: address ?? (await ownAddress(url)),
+      key: deriveInterHostKey(secret),
+      hostNumber: number,
+    };
   }
 
   beginLog(cluster: string): Promise<void> {
@@ -109,21 +114,21 @@ export class HostSetup {
    * Returns true if this host must create the market that it was told to join. If another host is the creator, waits
    * for that host.
    */
-  async #createsOrWaits(): Promise<boolean> {
+  async #shouldCreateMarket(): Promise<boolean> {
     const { url, creator } = this.#flags;
     if (creator === undefined) return false;
     if (creator.name === this.#name) {
       if (await hasMarket(url)) return false;
       if (!(await isRestored(url))) return true;
       throw usageFailure(
-        "A market was restored to this engine, and has not been started yet. No empty one is created in its place.",
-        "Start the host on which it was restored first. If that has lost its data, restore again.",
+        "A market was restored to this engine, and has not been started yet. Bazaar does not replace it with an empty market.",
+        "Start the host on which it was restored first. If that host has lost its data, restore again.",
       );
     }
     for (let waits = 0; !(await isBootstrapped(url)); waits++) {
       if (waits === 0) creator.onWait();
       if (creator.isStopping()) throw usageFailure(`Stopped before ${creator.name} had created the market.`);
-      await sleep(waitStepMs);
+      await sleep(pollIntervalMs);
     }
     return false;
   }
@@ -133,6 +138,6 @@ export class HostSetup {
   }
 
   async #identity(): Promise<HostIdentity> {
-    return { name: this.#name, number: await hostNumber(this.#flags.url, this.#name) };
+    return { name: this.#name, number: await allocateHostNumber(this.#flags.url, this.#name) };
   }
 }

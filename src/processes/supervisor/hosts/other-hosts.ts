@@ -8,15 +8,15 @@ import { connectTo } from "../../../lib/net/secure-link.ts";
 import type { ProcessMetrics } from "../../../protocol/metrics.ts";
 import type { WatchLevel } from "../../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../../protocol/timeline.ts";
-import type { HostStatus } from "../children/joined-status.ts";
+import type { HostStatus } from "../children/merge-host-statuses.ts";
 import type { NamedDigest } from "../control/control.ts";
-import { type ControlReply, type ControlRequest, digestWithinMs } from "../control/control.ts";
-import { askOver, watchSupervisor } from "../control/control-client.ts";
+import { type ControlReply, type ControlRequest, digestTimeoutMs } from "../control/control.ts";
+import { askOverSocket, watchSupervisor } from "../control/control-client.ts";
 import type { HostRecord } from "../data-directory/host-record.ts";
 import type { KnownHost } from "./host-registry.ts";
 
 /** A host that does not answer within this time is shown as silent. */
-const answerWithinMs = 1_000;
+const responseTimeoutMs = 1_000;
 
 export class OtherHosts {
   readonly #key: string;
@@ -56,7 +56,7 @@ export class OtherHosts {
   }
 
   async digests(): Promise<readonly NamedDigest[]> {
-    const replies = await this.askAll({ verb: "digests" }, digestWithinMs + 10 * answerWithinMs);
+    const replies = await this.askAll({ verb: "digests" }, digestTimeoutMs + 10 * responseTimeoutMs);
     return replies.flatMap((reply) => (reply.kind === "digests" ? reply.digests : []));
   }
 
@@ -69,21 +69,21 @@ export class OtherHosts {
     return new Map((await Promise.all(this.#hosts.map(ask))).flat());
   }
 
-  async answers(record: HostRecord): Promise<boolean> {
+  async isResponding(record: HostRecord): Promise<boolean> {
     return (await this.#ask(record, { verb: "status" })) !== undefined;
   }
 
   /** The replies of all hosts that answer. */
-  async askAll(request: ControlRequest, withinMs = answerWithinMs): Promise<readonly ControlReply[]> {
+  async askAll(request: ControlRequest, withinMs = responseTimeoutMs): Promise<readonly ControlReply[]> {
     const up = this.#hosts.filter(({ isUp }) => isUp);
     const replies = await Promise.all(up.map(({ record }) => this.#ask(record, request, withinMs)));
     return replies.filter((reply) => reply !== undefined);
   }
 
   /** Sends a request to the named host. Returns `undefined` if the host is unknown or does not answer. */
-  async askNamed(host: string, request: ControlRequest): Promise<ControlReply | undefined> {
+  async askHost(host: string, request: ControlRequest): Promise<ControlReply | undefined> {
     const known = this.#hosts.find(({ record }) => record.name === host);
-    return known && (await this.#ask(known.record, request, 10 * answerWithinMs));
+    return known && (await this.#ask(known.record, request, 10 * responseTimeoutMs));
   }
 
   close(): void {
@@ -99,24 +99,26 @@ export class OtherHosts {
   #ask(
     record: HostRecord,
     request: ControlRequest,
-    withinMs = answerWithinMs,
+    withinMs = responseTimeoutMs,
   ): Promise<ControlReply | undefined> {
-    return askOver(this.#connect(record), request, AbortSignal.timeout(withinMs)).catch(() => undefined);
+    return askOverSocket(this.#connect(record), request, AbortSignal.timeout(withinMs)).catch(
+      () => undefined,
+    );
   }
 
   /** Watches every host that is up while somebody watches here. */
   #followEvents(): void {
-    const meant = new Map(
+    const hostsToWatch = new Map(
       this.#level !== "off"
         ? this.#hosts.flatMap(({ record, isUp }) => (isUp ? [[record.name, record]] : []))
         : [],
     );
     for (const [name, stop] of this.#watched) {
-      if (meant.has(name)) continue;
+      if (hostsToWatch.has(name)) continue;
       this.#watched.delete(name);
       stop();
     }
-    for (const [name, record] of meant) {
+    for (const [name, record] of hostsToWatch) {
       if (this.#watched.has(name)) continue;
       const socket = this.#connect(record);
       const stop = (): unknown => socket.destroy();

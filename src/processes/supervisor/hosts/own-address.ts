@@ -5,15 +5,15 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { type EngineAddress, parseEngineUrl } from "../../../replication/external/port/engine-url.ts";
 
-const connectWithinMs = 1_000;
+const connectTimeoutMs = 1_000;
 const attempts = 10;
 
 /** Returns the local address of a connection to the given machine, or `undefined` if the machine is unreachable. */
-async function addressTowards({
+async function localAddressTowards({
   host,
   port,
 }: EngineAddress["endpoints"][number]): Promise<string | undefined> {
-  const socket = connect({ host, port, timeout: connectWithinMs });
+  const socket = connect({ host, port, timeout: connectTimeoutMs });
   socket.on("timeout", () => socket.destroy(new Error("timed out")));
   try {
     await once(socket, "connect");
@@ -26,22 +26,22 @@ async function addressTowards({
 }
 
 /**
- * The address that this host uses towards the engine. It is a loopback address only if all of the engine's nodes are on loopback.
- * Throws `CommandFailure` if no machine of the engine can be reached: a wrong address would keep the other hosts away.
+ * The local address of a connection to the engine. It is a loopback address only if all of the engine's nodes are on loopback.
+ * Throws `CommandFailure` if no machine of the engine can be reached: with a wrong address, the other hosts could not connect.
  */
 export async function ownAddress(url: string): Promise<string> {
   const parsed = parseEngineUrl(url);
   const endpoints = typeof parsed === "string" ? [] : parsed.endpoints;
   const isLoopback = (address: string): boolean => address === "::1" || address.startsWith("127.");
   for (let left = attempts; left > 0; left--) {
-    const found = (await Promise.all(endpoints.map(addressTowards))).filter(
+    const found = (await Promise.all(endpoints.map(localAddressTowards))).filter(
       (address) => address !== undefined,
     );
     if (found.length > 0) return found.find((address) => !isLoopback(address)) ?? "127.0.0.1";
-    await sleep(connectWithinMs);
+    await sleep(connectTimeoutMs);
   }
   throw usageFailure(
     "No machine of the engine that keeps the log can be reached.",
-    "Start them first, or name this host's address with --host-address.",
+    "Start the engine first, or give this host's address with --host-address.",
   );
 }

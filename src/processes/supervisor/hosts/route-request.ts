@@ -11,14 +11,14 @@ import {
   type ControlKind,
   type ControlReply,
   type ControlRequest,
-  combined,
+  combineReplies,
   done,
   refused,
 } from "../control/control.ts";
 import { type ControlledMarket, cutLinks, handleControlRequest } from "../requests/control-requests.ts";
 import type { OtherHosts } from "./other-hosts.ts";
 
-type Handled = ControlRequest<Exclude<ControlKind, "watch">>;
+type RoutedRequest = ControlRequest<Exclude<ControlKind, "watch">>;
 
 /** Resolves a name to processes on any host. Returns an error message if there are none. */
 const rowsNamed = ({ processes, leader }: ClusterStatus, name: string) =>
@@ -27,7 +27,7 @@ const rowsNamed = ({ processes, leader }: ClusterStatus, name: string) =>
 export async function routeRequest(
   market: ControlledMarket,
   others: OtherHosts,
-  request: Handled,
+  request: RoutedRequest,
 ): Promise<ControlReply> {
   const { supervisor } = market;
   const applyLinks = async (rules: typeof noLinkRules): Promise<void> => {
@@ -35,9 +35,9 @@ export async function routeRequest(
   };
   switch (request.verb) {
     case "status":
-      return { kind: "status", cluster: await supervisor.wholeStatus() };
+      return { kind: "status", cluster: await supervisor.statusOfAllHosts() };
     case "metrics":
-      return { kind: "metrics", processes: await supervisor.wholeMetrics() };
+      return { kind: "metrics", processes: await supervisor.metricsOfAllHosts() };
     case "digests": {
       const digests = await Promise.all([supervisor.digests(), others.digests()]);
       return { kind: "digests", digests: digests.flat() };
@@ -48,24 +48,24 @@ export async function routeRequest(
     case "resume":
     case "repair":
     case "member-remove": {
-      const rows = rowsNamed(await supervisor.wholeStatus(), request.name);
+      const rows = rowsNamed(await supervisor.statusOfAllHosts(), request.name);
       // The local handler also waits for a leader, and explains what is wrong.
       if (typeof rows === "string" || rows.every(({ host }) => host === undefined))
         return await handleControlRequest(market, request);
-      return combined(
+      return combineReplies(
         await Promise.all(
           rows.map(async ({ host, name }) => {
             const one = { ...request, name };
             if (host === undefined) return await handleControlRequest(market, one);
             return (
-              (await others.askNamed(host, one)) ?? refused(`${host}, which runs ${name}, does not answer.`)
+              (await others.askHost(host, one)) ?? refused(`${host}, which runs ${name}, does not answer.`)
             );
           }),
         ),
       );
     }
     case "cut": {
-      const cluster = await supervisor.wholeStatus();
+      const cluster = await supervisor.statusOfAllHosts();
       const [a, b] = [rowsNamed(cluster, request.a), rowsNamed(cluster, request.b)];
       if (typeof a === "string") return refused(a);
       if (typeof b === "string") return refused(b);
@@ -73,13 +73,15 @@ export async function routeRequest(
     }
     case "slow": {
       const { delayMs, loss } = request;
-      const rows = rowsNamed(await supervisor.wholeStatus(), request.name);
+      const rows = rowsNamed(await supervisor.statusOfAllHosts(), request.name);
       if (typeof rows === "string") return refused(rows);
       await applyLinks(
         rows.reduce((rules, { name }) => withSlow(rules, { name, delayMs, loss }), supervisor.links),
       );
       const names = rows.map(({ name }) => name).join(", ");
-      return done(`traffic of ${names} is delayed by ${delayMs} ms, with a loss of ${loss}, until \`heal\``);
+      return done(
+        `traffic of ${names} is delayed by ${delayMs} ms, with a loss probability of ${loss}, until \`heal\``,
+      );
     }
     case "heal": {
       const reply = await handleControlRequest(market, request);
@@ -88,7 +90,7 @@ export async function routeRequest(
     }
     case "down":
       await handleControlRequest(market, request);
-      return done("this host has stopped; the market runs while another one does");
+      return done("this host has stopped; the market keeps running as long as another host runs");
     default:
       // These requests apply only to the host on which the subcommand runs.
       return await handleControlRequest(market, request);

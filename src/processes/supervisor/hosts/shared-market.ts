@@ -1,5 +1,5 @@
 /**
- * What the hosts of a market share on the engine that keeps its log: what the market is, and a number for each host. So a
+ * The records that a market's hosts share on the engine that keeps its log: the market's definition, and each host's number. So a
  * new host needs only the engine's address and the market's secret.
  */
 import { createHash } from "node:crypto";
@@ -17,16 +17,16 @@ const marketKey = "market";
 const tokenKey = "token-hash";
 const numbersPrefix = "numbers/";
 /** A host that runs renews its record more often than this. */
-const renewedWithinMs = 2_500;
+const heartbeatWaitMs = 2_500;
 const hostsMax = 99;
 
-const restoreIt =
-  "If the engine had the market and lost it, do not create it anew: `bazaar status` on one of its hosts says how to restore it.";
+const restoreAdvice =
+  "If the engine had the market and lost it, do not create it again: `bazaar status` on one of its hosts says how to restore it.";
 
-interface SharedRecord {
+interface MarketRecord {
   /** The content of cluster.json, without the host-specific fields. */
   readonly file: string;
-  /** Shows whether a host has the right secret. */
+  /** Lets a joining host check that it has the right secret. */
   readonly secretHash: string;
 }
 
@@ -53,19 +53,19 @@ export async function withEngine<T>(url: string, act: (engine: Engine) => Promis
     if (error instanceof CommandFailure) throw error;
     throw usageFailure(
       `The log at this address cannot be used: ${(error as Error).message}.`,
-      "Check the address, and that a majority of the engine's machines run.",
+      "Check the address, and that a majority of the engine's machines are running.",
     );
   } finally {
     await engine?.close();
   }
 }
 
-async function readShared(
+async function readMarketRecord(
   engine: Engine,
 ): Promise<{ readonly file: ClusterFile; readonly secretHash: string } | undefined> {
   const text = (await engine.records(marketKey)).get(marketKey);
   if (text === undefined) return undefined;
-  const { file, secretHash } = JSON.parse(text) as SharedRecord;
+  const { file, secretHash } = JSON.parse(text) as MarketRecord;
   const parsed = parseClusterFile(file);
   if (parsed.kind === "valid") return { file: parsed.file, secretHash };
   const [first] = parsed.problems;
@@ -76,7 +76,7 @@ async function readShared(
 }
 
 export function hasMarket(url: string): Promise<boolean> {
-  return withEngine(url, async (engine) => (await readShared(engine)) !== undefined);
+  return withEngine(url, async (engine) => (await readMarketRecord(engine)) !== undefined);
 }
 
 /** Whether the log continues a backup. A restore bootstraps it, and only the first start records the market. */
@@ -102,14 +102,14 @@ export function isBootstrapped(url: string): Promise<boolean> {
 }
 
 /** Throws `CommandFailure` if the log belongs to a market already. To be called before another one is created. */
-export function requireUnused(url: string): Promise<void> {
+export function requireUnusedLog(url: string): Promise<void> {
   return withEngine(url, async (engine) => {
-    const found = await readShared(engine);
+    const found = await readMarketRecord(engine);
     // If the engine has lost its data, running hosts will have announced themselves there again.
     if (found === undefined && (await engine.records(hostsPrefix)).size > 0)
       throw usageFailure(
         "Hosts of a market use this address, but the engine has lost that market.",
-        restoreIt,
+        restoreAdvice,
       );
     if (found === undefined) return;
     throw usageFailure(
@@ -122,7 +122,7 @@ export function requireUnused(url: string): Promise<void> {
 /** Begins the log of a new market. */
 export async function beginLog(url: string, cluster: string): Promise<void> {
   // Another host may have created a market since the first check.
-  await requireUnused(url);
+  await requireUnusedLog(url);
   await withEngine(url, (engine) => bootstrapLog(engine, cluster));
 }
 
@@ -138,18 +138,18 @@ export function sharedToken(url: string): Promise<string | undefined> {
 }
 
 /**
- * Makes the log the market's own. Throws `CommandFailure` if it belongs to another one. An engine without a log is left as
- * it is: the replicas refuse it, and say what to do.
+ * Records this market as the log's owner. Throws `CommandFailure` if the log belongs to another market. An engine without
+ * a log is left unchanged: the replicas refuse it, and print recovery advice.
  */
 export function claimLog(url: string, file: ClusterFile, secret: string): Promise<void> {
   return withEngine(url, async (engine) => {
     const log = await engine.read();
     if (log === undefined) return;
     const { replicas: _, nextReplica: __, host: ___, ...common } = file;
-    const record: SharedRecord = { file: JSON.stringify(common), secretHash: hashOf(secret) };
+    const record: MarketRecord = { file: JSON.stringify(common), secretHash: hashOf(secret) };
     // A market that was restored here claims the log at its first start.
     if (!isOtherMarketsLog(log, file.cluster)) await engine.addRecord(marketKey, JSON.stringify(record));
-    const found = await readShared(engine);
+    const found = await readMarketRecord(engine);
     if (found?.file.cluster === file.cluster) return;
     throw usageFailure(
       `The log at this address belongs to another market${found === undefined ? "" : `, "${found.file.market.name}"`}.`,
@@ -161,12 +161,12 @@ export function claimLog(url: string, file: ClusterFile, secret: string): Promis
 /** The market that a new host joins. Throws `CommandFailure` if there is none, or the secret is not the market's. */
 export function marketToJoin(url: string, secret: string): Promise<ClusterFile> {
   return withEngine(url, async (engine) => {
-    const found = await readShared(engine);
+    const found = await readMarketRecord(engine);
     if (found === undefined)
       throw usageFailure(
         "There is no market on this engine yet.",
         "Create it on the first host with `bazaar up --log URL`, then join it on the others.",
-        restoreIt,
+        restoreAdvice,
       );
     if (found.secretHash !== hashOf(secret))
       throw usageFailure(
@@ -181,7 +181,7 @@ export function marketToJoin(url: string, secret: string): Promise<ClusterFile> 
  * The number of the host with this name: the one that it had before, or a new one. Throws `CommandFailure` if a host with
  * this name is running.
  */
-export function hostNumber(url: string, name: string): Promise<number> {
+export function allocateHostNumber(url: string, name: string): Promise<number> {
   return withEngine(url, async (engine) => {
     const record = async (): Promise<HostRecord | undefined> => {
       const text = (await engine.records(hostKey(name))).get(hostKey(name));
@@ -189,7 +189,7 @@ export function hostNumber(url: string, name: string): Promise<number> {
     };
     const before = await record();
     if (before !== undefined) {
-      await sleep(renewedWithinMs);
+      await sleep(heartbeatWaitMs);
       const after = await record();
       if (after !== undefined && after.beat !== before.beat)
         throw usageFailure(
@@ -204,7 +204,7 @@ export function hostNumber(url: string, name: string): Promise<number> {
     }
     throw usageFailure(
       `This market has had ${hostsMax} hosts already.`,
-      "Give this host the name of one that is gone.",
+      "Reuse the name of a retired host with --host-name NAME.",
     );
   });
 }

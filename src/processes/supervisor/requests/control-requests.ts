@@ -1,4 +1,4 @@
-/** Carries out the requests that arrive on the control socket. One that is impossible gets the reply `refused`. */
+/** Carries out the requests that arrive on the control socket. A request that cannot be carried out gets the reply `refused`. */
 import type { NamedProcess } from "../../../lib/command-line/process-groups.ts";
 import { type LinkRules, noLinkRules } from "../../../lib/net/link-faults.ts";
 import { areLinked, rulesFor, withCut, withSlow } from "../children/link-rules.ts";
@@ -9,7 +9,7 @@ import {
   type ControlKind,
   type ControlReply,
   type ControlRequest,
-  combined,
+  combineReplies,
   done,
   refused,
 } from "../control/control.ts";
@@ -33,12 +33,12 @@ type Handler<Kind extends HandledKind> = (
   request: ControlRequest<Kind>,
 ) => Promise<ControlReply>;
 
-const noMembers =
+const membershipUnavailableMessage =
   "Members can be changed only after the market has started, and not in a market with --log course.";
 const untilHeal = "until `heal`";
 
 /** Handles a request for each process that its `name` stands for. It is refused only if it is refused for all of them. */
-function forEach<Kind extends "kill" | "start" | "pause" | "resume" | "slow">(
+function forEachProcess<Kind extends "kill" | "start" | "pause" | "resume" | "slow">(
   act: (
     process: SupervisedProcess,
     request: ControlRequest<Kind>,
@@ -48,14 +48,14 @@ function forEach<Kind extends "kill" | "start" | "pause" | "resume" | "slow">(
   return async ({ supervisor }, request) => {
     const [processes = []] = await selectProcesses(supervisor, request.name);
     if (typeof processes === "string") return refused(processes);
-    return combined(
+    return combineReplies(
       await Promise.all(processes.map(async (process) => await act(process, request, supervisor))),
     );
   };
 }
 
 /** Handles a request for a single process. */
-function forOne<Kind extends "repair" | "member-remove">(
+function forSingleProcess<Kind extends "repair" | "member-remove">(
   act: (name: string, market: ControlledMarket) => Promise<ControlReply>,
 ): Handler<Kind> {
   return async (market, request) => {
@@ -63,7 +63,7 @@ function forOne<Kind extends "repair" | "member-remove">(
     if (typeof processes === "string") return refused(processes);
     const [process, another] = processes;
     if (process === undefined || another !== undefined)
-      return refused("This is possible for one process at a time.");
+      return refused("This subcommand acts on one process at a time. Name a single order replica.");
     return await act(process.name, market);
   };
 }
@@ -71,30 +71,30 @@ function forOne<Kind extends "repair" | "member-remove">(
 const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
   status: async ({ supervisor }) => ({ kind: "status", cluster: await supervisor.status() }),
   digests: async ({ supervisor }) => ({ kind: "digests", digests: await supervisor.digests() }),
-  kill: forEach((process, { stayDown }) => {
+  kill: forEachProcess((process, { stayDown }) => {
     const { name } = process;
     if (process.pid === undefined && !stayDown) return refused(`${name} is not running.`);
     process.kill(stayDown);
     return done(`${name} was killed${stayDown ? ` and stays down until \`start ${name}\`` : ""}`);
   }),
-  start: forEach((process) => {
+  start: forEachProcess((process) => {
     const { name } = process;
     return process.restart() ? done(`${name} is starting`) : refused(`${name} is already running.`);
   }),
-  pause: forEach(async (process) => {
+  pause: forEachProcess(async (process) => {
     const { name } = process;
     // Fetch the status now, so that `status` can show it while the process is paused.
     await process.ask("ask-status", {});
     if (process.pause()) return done(`${name} is paused until \`resume ${name}\``);
     return refused(`${name} is ${process.life}; only a ready process can be paused.`);
   }),
-  resume: forEach((process) => {
+  resume: forEachProcess((process) => {
     const { name } = process;
     return process.resume()
       ? done(`${name} was resumed`)
       : refused(`${name} is ${process.life}, not paused.`);
   }),
-  slow: forEach(async (process, { delayMs, loss }, supervisor) => {
+  slow: forEachProcess(async (process, { delayMs, loss }, supervisor) => {
     const { name } = process;
     process.emit({ kind: "link-slowed", delayMs, loss });
     await supervisor.setLinks(withSlow(supervisor.links, { name, delayMs, loss }));
@@ -117,9 +117,11 @@ const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
     await supervisor.setLinks(noLinkRules);
     return done(`the links of ${affected.map(({ plan }) => plan.name).join(", ")} work again`);
   },
-  "member-add": async ({ replicas }) => (await replicas?.add()) ?? refused(noMembers),
-  "member-remove": forOne(async (name, { replicas }) => (await replicas?.remove(name)) ?? refused(noMembers)),
-  repair: forOne((name, { repairs }) => repairs.repair(name)),
+  "member-add": async ({ replicas }) => (await replicas?.add()) ?? refused(membershipUnavailableMessage),
+  "member-remove": forSingleProcess(
+    async (name, { replicas }) => (await replicas?.remove(name)) ?? refused(membershipUnavailableMessage),
+  ),
+  repair: forSingleProcess((name, { repairs }) => repairs.repair(name)),
   drain: async ({ supervisor }, { on }) => {
     const message = on
       ? "this host is draining"
@@ -127,7 +129,7 @@ const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
     supervisor.setDraining(on);
     return done(message);
   },
-  metrics: async ({ supervisor }) => ({ kind: "metrics", processes: await supervisor.ownMetrics() }),
+  metrics: async ({ supervisor }) => ({ kind: "metrics", processes: await supervisor.localMetrics() }),
   links: async ({ supervisor }, { rules }) => {
     await supervisor.setLinks(rules);
     return done("the rules for links were replaced");
@@ -151,7 +153,7 @@ const needsProcesses: ReadonlySet<HandledKind> = new Set([
   "member-add",
   "member-remove",
 ]);
-const isOneProcess =
+const standaloneRefusalMessage =
   "This needs separate processes, but the market runs as one. Stop it, and run `up` without --standalone. docs/standalone.md shows how to add replicas.";
 
 export function handleControlRequest<Kind extends HandledKind>(
@@ -159,7 +161,7 @@ export function handleControlRequest<Kind extends HandledKind>(
   request: ControlRequest<Kind>,
 ): Promise<ControlReply> {
   if (market.supervisor.isStandalone && needsProcesses.has(request.verb))
-    return Promise.resolve(refused(isOneProcess));
+    return Promise.resolve(refused(standaloneRefusalMessage));
   const handle = handlers[request.verb] as Handler<Kind>;
   return handle(market, request);
 }
@@ -167,12 +169,12 @@ export function handleControlRequest<Kind extends HandledKind>(
 /** Cut the links between each process of the first group and each of the second, all at once. `apply` installs the new rules. */
 export async function cutLinks(
   supervisor: Supervisor,
-  ones: readonly NamedProcess[],
-  others: readonly NamedProcess[],
+  firstGroup: readonly NamedProcess[],
+  secondGroup: readonly NamedProcess[],
   oneWay: boolean,
   apply: (rules: LinkRules) => Promise<void>,
 ): Promise<ControlReply> {
-  const allPairs = ones.flatMap((a) => others.map((b) => ({ a, b, from: a.name, to: b.name })));
+  const allPairs = firstGroup.flatMap((a) => secondGroup.map((b) => ({ a, b, from: a.name, to: b.name })));
   // Two processes that are in both groups form two pairs. For a cut in both directions, one of them is enough.
   const pairs = allPairs.filter(({ from, to }, i) => {
     const back = allPairs.findIndex((pair) => pair.from === to && pair.to === from);

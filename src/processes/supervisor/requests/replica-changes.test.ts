@@ -37,7 +37,7 @@ function hostOf(file: ClusterFile, given: Partial<ReplicaChangesHost> = {}): Rep
   const orders = replicasOf(file).map(({ id }) => ({ id, name: `order-${id}`, host: "127.0.0.1", port: id }));
   const makers = { format: unasked, layOut: unasked };
   return {
-    keepLog: true,
+    usesEmbeddedLog: true,
     directory: "/nowhere",
     supervisor,
     file,

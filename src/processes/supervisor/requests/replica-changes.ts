@@ -40,9 +40,9 @@ import { firstIdOf } from "../data-directory/host-record.ts";
 const pollMs = 100;
 const retryRecordMs = 5_000;
 /** How long a subcommand waits for the change. After that the change continues in the background. */
-const answerWithinMs = 60_000;
+const replyTimeoutMs = 60_000;
 /** A change is refused once the resulting group has lacked a responding majority for this long. */
-const noMajorityMs = 2_000;
+const noMajorityTimeoutMs = 2_000;
 
 export interface ReplicaChangesHost {
   readonly directory: string;
@@ -50,7 +50,7 @@ export interface ReplicaChangesHost {
   readonly file: ClusterFile;
   readonly orders: readonly ServiceAddress[];
   /** Whether the replicas keep the log themselves, so that a majority of them has to agree. */
-  readonly keepLog: boolean;
+  readonly usesEmbeddedLog: boolean;
   readonly format: (directory: string, identity: NewReplica) => Promise<void>;
   /** Plan a replica with this id besides the existing `orders`. */
   readonly layOut: (
@@ -123,7 +123,7 @@ export class ReplicaChanges {
   }
 
   async add(): Promise<ControlReply> {
-    if (this.#busy) return refused("Another change of members is in progress; see `status`.");
+    if (this.#busy) return refused("Another membership change is in progress; see `status`.");
     const { length } = replicasOf(this.#file);
     if (length >= orderReplicasMax) {
       const most = `There are ${length} order replicas, and a group has at most ${orderReplicasMax}`;
@@ -132,24 +132,24 @@ export class ReplicaChanges {
     const { host } = this.#file;
     if (host !== undefined && nextReplicaOf(this.#file) >= firstIdOf(host.number + 1))
       return refused("This host has used all of its replica numbers. Use another host.");
-    return await this.#within(async () => {
-      const id = await this.#form();
+    return await this.#runWithReplyTimeout(async () => {
+      const id = await this.#createReplica();
       await this.#join(id);
       return done(`${orderName(id)} was added and votes now`);
     }, "The new replica is still catching up. It becomes a voting member when that is done; see `status`.");
   }
 
   async remove(name: string): Promise<ControlReply> {
-    if (this.#busy) return refused("Another change of members is in progress; see `status`.");
+    if (this.#busy) return refused("Another membership change is in progress; see `status`.");
     const record = replicasOf(this.#file).find(({ id }) => orderName(id) === name);
     if (record === undefined) {
       const names = replicasOf(this.#file).map(({ id }) => orderName(id));
       return refused(`${name} is not an order replica; there are ${names.join(", ")}.`);
     }
-    if (!this.#host.keepLog && replicasOf(this.#file).length === 1)
+    if (!this.#host.usesEmbeddedLog && replicasOf(this.#file).length === 1)
       return refused(`${name} is the only order replica of this host. Add another one first.`);
-    return await this.#within(async () => {
-      this.#write(record.id, "leaving");
+    return await this.#runWithReplyTimeout(async () => {
+      this.#recordStanding(record.id, "leaving");
       const refusal = await this.#leave(record.id);
       if (refusal !== undefined) return refused(refusal);
       const kept = `You can delete its directory ${join(this.#host.directory, name)}.`;
@@ -157,10 +157,13 @@ export class ReplicaChanges {
     }, `${name} will be removed as soon as a majority agrees; see \`status\`.`);
   }
 
-  /** The reply of `run`, or the message `later` if that takes longer than `answerWithinMs`; `run` then continues. */
-  async #within(run: () => Promise<ControlReply>, later: string): Promise<ControlReply> {
-    const reply = await within(answerWithinMs, this.#exclusively(run));
-    return reply === "late" ? done(later) : reply;
+  /** The reply of `run`, or the message `timeoutMessage` if that takes longer than `replyTimeoutMs`; `run` then continues. */
+  async #runWithReplyTimeout(
+    run: () => Promise<ControlReply>,
+    timeoutMessage: string,
+  ): Promise<ControlReply> {
+    const reply = await within(replyTimeoutMs, this.#exclusively(run));
+    return reply === "late" ? done(timeoutMessage) : reply;
   }
 
   async #exclusively<T>(run: () => Promise<T>): Promise<T> {
@@ -173,7 +176,7 @@ export class ReplicaChanges {
   }
 
   /** Create the directory of a new replica, and start its process. Returns its id. */
-  async #form(): Promise<number> {
+  async #createReplica(): Promise<number> {
     const { directory, supervisor, format, layOut } = this.#host;
     const id = nextReplicaOf(this.#file);
     const { address, plan, config } = await layOut(id, this.#orders);
@@ -185,7 +188,7 @@ export class ReplicaChanges {
       this.#file = removeUnfinishedReplicas(directory, this.#file);
       throw error;
     }
-    this.#write(id, "joining");
+    this.#recordStanding(id, "joining");
     this.#orders = [...this.#orders, address];
     // The other processes must know its address before it sends anything.
     supervisor.replicasChanged(this.#orders);
@@ -198,21 +201,21 @@ export class ReplicaChanges {
       this.#orders.find((order) => order.id === id),
       "the address of a replica",
     );
-    await this.#drive({ kind: "add", replica }, ({ members = [] }) => {
+    await this.#requestUntilCommitted({ kind: "add", replica }, ({ members = [] }) => {
       const role = members.find((member) => member.id === id)?.role;
       return role === "voter" ? "done" : role === "learner" ? "wait" : "ask";
     });
-    if (!this.#closed) this.#write(id, "member");
+    if (!this.#closed) this.#recordStanding(id, "member");
   }
 
   /** Removes a replica. Returns the reason if that fails, and otherwise `undefined`. */
   async #leave(id: number): Promise<string | undefined> {
-    const refusal = await this.#drive({ kind: "remove", id }, ({ members = [] }) =>
+    const refusal = await this.#requestUntilCommitted({ kind: "remove", id }, ({ members = [] }) =>
       members.some((member) => member.id === id) ? "ask" : "done",
     );
     if (this.#closed) return "The market is being stopped. The removal continues at the next start.";
     if (refusal !== undefined) {
-      this.#write(id, "member");
+      this.#recordStanding(id, "member");
       return refusal;
     }
     const { supervisor } = this.#host;
@@ -228,41 +231,43 @@ export class ReplicaChanges {
   }
 
   /** Ask the current leader for a change until its log shows it as done. Returns the reason if the change is impossible. */
-  async #drive(
+  async #requestUntilCommitted(
     change: MemberChange,
-    look: (leader: Row) => "done" | "wait" | "ask",
+    nextStep: (leader: Row) => "done" | "wait" | "ask",
   ): Promise<string | undefined> {
-    const { supervisor, keepLog } = this.#host;
-    if (!keepLog) return undefined;
+    const { supervisor, usesEmbeddedLog } = this.#host;
+    if (!usesEmbeddedLog) return undefined;
     let noMajoritySince: number | undefined;
     for (; !this.#closed; await sleep(pollMs)) {
       const { leader, processes } = await supervisor.status();
       const row = processes.find(({ name }) => name === leader);
       if (row?.members === undefined || row.membersCommitted !== true) continue;
-      const found = look(row);
+      const found = nextStep(row);
       if (found === "done") return undefined;
       if (found === "wait") continue;
       const response = await supervisor.process(row.name)?.ask("change-members", { change });
       const refusal = response?.refusal;
-      if (refusal === "pointless") return "There would be no voting member left.";
+      if (refusal === "pointless")
+        return "The last voting member cannot be removed. Add another replica first.";
       if (refusal !== "no-majority") noMajoritySince = undefined;
       else {
         noMajoritySince ??= performance.now();
-        if (performance.now() - noMajoritySince > noMajorityMs) return this.#noMajority(row, change);
+        if (performance.now() - noMajoritySince > noMajorityTimeoutMs)
+          return this.#noMajorityMessage(row, change);
       }
     }
     return undefined;
   }
 
-  #noMajority({ members = [] }: Row, change: MemberChange): string {
+  #noMajorityMessage({ members = [] }: Row, change: MemberChange): string {
     const left = members.filter(
       ({ id, role }) => role === "voter" && (change.kind === "add" || id !== change.id),
     );
     const names = left.map(({ id }) => orderName(id)).join(", ");
-    return `After this change no majority of the members (${names}) would respond. Start those that are down first.`;
+    return `After this change no majority of the members (${names}) would respond. First start the replicas that are down.`;
   }
 
-  #write(id: number, standing: ReplicaRecord["standing"]): void {
+  #recordStanding(id: number, standing: ReplicaRecord["standing"]): void {
     const replicas = replicasOf(this.#file).map((record) => (record.id === id ? { id, standing } : record));
     this.#rewrite({ ...this.#file, replicas, nextReplica: nextReplicaOf(this.#file) });
   }

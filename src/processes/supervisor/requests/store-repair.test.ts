@@ -40,7 +40,7 @@ test("while another replica is down, paused, recovering or silent, a repair is r
 });
 
 test("a replica that is needed for a majority is not repaired", () => {
-  assert.match(repairRefusal(cluster(row("order-1")), "order-1") ?? "", /no majority of 1/);
+  assert.match(repairRefusal(cluster(row("order-1")), "order-1") ?? "", /a group of 1 has no majority/);
 });
 
 test("processes without a database cannot be repaired", () => {

@@ -10,9 +10,9 @@ import { type ControlReply, done, refused } from "../control/control.ts";
 type Row = ClusterStatus["processes"][number];
 
 /** The minimum group size for a repair. In a smaller group, the remaining replicas would not form a majority. */
-export const repairedFromReplicas = 3;
+export const repairReplicasMin = 3;
 
-function isWhole({ up, state }: Row): boolean {
+function isHealthy({ up, state }: Row): boolean {
   return up && state !== undefined && state !== "recovering";
 }
 
@@ -28,26 +28,26 @@ export function repairRefusal({ processes }: ClusterStatus, name: string): strin
   const orders = processes.filter(({ role }) => role === "order");
   const others = orders.filter((row) => row.name !== name);
   if (others.length === orders.length) {
-    return `${name} is not an order replica, and only those have a database. There are ${orders.map((row) => row.name).join(", ")}.`;
+    return `${name} is not an order replica, and only order replicas have a database. They are ${orders.map((row) => row.name).join(", ")}.`;
   }
-  if (orders.length < repairedFromReplicas) {
-    return `Without ${name} there is no majority of ${orders.length}. Stop the market, and rebuild the database with \`bazaar restore SOURCE --keep-log\`.`;
+  if (orders.length < repairReplicasMin) {
+    return `Without ${name}, a group of ${orders.length} has no majority. Stop the market, and rebuild the database with \`bazaar restore SOURCE --keep-log\`.`;
   }
-  const missing = others.filter((row) => !isWhole(row));
+  const missing = others.filter((row) => !isHealthy(row));
   if (missing.length === 0) return undefined;
   return `A database can be rebuilt only while all other replicas are up and not recovering: ${missing.map(stateText).join(", ")}.`;
 }
 
 export class StoreRepair {
   readonly #supervisor: Supervisor;
-  readonly #setStoreAside: (name: string) => string | undefined;
+  readonly #quarantineStore: (name: string) => string | undefined;
   /** One repair at a time, because each needs the other replicas. */
   #isBusy = false;
 
-  /** `setStoreAside` renames the database of a stopped replica and returns the new name, if there was a database. */
-  constructor(supervisor: Supervisor, setStoreAside: (name: string) => string | undefined) {
+  /** `quarantineStore` renames the database of a stopped replica and returns the new name, if there was a database. */
+  constructor(supervisor: Supervisor, quarantineStore: (name: string) => string | undefined) {
     this.#supervisor = supervisor;
-    this.#setStoreAside = setStoreAside;
+    this.#quarantineStore = quarantineStore;
   }
 
   /** Resolves when the replica is starting again. */
@@ -55,12 +55,12 @@ export class StoreRepair {
     if (this.#isBusy) return refused("Another replica is being repaired. Try again when it is ready.");
     this.#isBusy = true;
     try {
-      const refusal = repairRefusal(await this.#supervisor.wholeStatus(), name);
+      const refusal = repairRefusal(await this.#supervisor.statusOfAllHosts(), name);
       if (refusal !== undefined) return refused(refusal);
       const replica = this.#supervisor.process(name);
       await replica?.stop();
       // There is no `await` from here to `restart`, so no other request can start the replica in between.
-      const reply = this.#setAside(name);
+      const reply = this.#quarantine(name);
       replica?.restart();
       return reply;
     } finally {
@@ -68,9 +68,9 @@ export class StoreRepair {
     }
   }
 
-  #setAside(name: string): ControlReply {
+  #quarantine(name: string): ControlReply {
     try {
-      const file = this.#setStoreAside(name);
+      const file = this.#quarantineStore(name);
       const kept = file === undefined ? "It had no database" : `Its old database was kept as ${file}`;
       return done(`${name} restarts and rebuilds its database; see \`status\`. ${kept}.`);
     } catch (error) {

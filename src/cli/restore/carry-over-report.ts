@@ -6,16 +6,16 @@ import { notesIn, raiseWarning } from "../../storage/archive/shipping/local-note
 import { RecordFile } from "./record-file.ts";
 
 /** Reasons for which a change is applied to the restored market, but must be checked by the operator. */
-const doubts: readonly UncarriedChange["reason"][] = [
+const reasonsToReview: readonly UncarriedChange["reason"][] = [
   "written-off-elsewhere",
   "not-undone",
   "possible-duplicate",
 ];
 
-const dangers: Readonly<Record<UncarriedChange["reason"], string>> = {
+const riskDescriptions: Readonly<Record<UncarriedChange["reason"], string>> = {
   undone: "can be shipped or refunded again because of --undo",
   conflict: "have conflicting changes, of which only a part could be recorded",
-  "beyond-damage": "may have been shipped or refunded beyond the archive's damage",
+  "beyond-damage": "may have been shipped or refunded after the damaged part of the archive",
   "not-written-off": "have shipped more units than the restored stock had",
   "written-off-elsewhere": "have shipped units which were written off from other locations, holds or orders",
   "not-undone": "stay cancelled or returned despite --undo, because their units were shipped to other buyers",
@@ -27,32 +27,32 @@ const dangers: Readonly<Record<UncarriedChange["reason"], string>> = {
 const shortageAdvice =
   'If the shelves lack the units of an open order, cancel it with `"restock": false`. A plain cancellation would put the shipped units on sale.';
 
-function dangerText(uncarried: readonly UncarriedChange[], reason: UncarriedChange["reason"]): string[] {
+function riskSummary(uncarried: readonly UncarriedChange[], reason: UncarriedChange["reason"]): string[] {
   const orders = [...new Set(uncarried.filter((each) => each.reason === reason).map(({ order }) => order))];
   return orders.length === 0
     ? []
-    : [`Orders that ${dangers[reason]}: ${orders.length}, such as order ${orders[0]}.`];
+    : [`Orders that ${riskDescriptions[reason]}: ${orders.length}, such as order ${orders[0]}.`];
 }
 
 /** Returns the lines to print. Losses that the operator did not request are also stored as a persistent warning of the market. */
-export async function reportCarried(
+export async function reportCarriedOver(
   directory: string,
   { carried: { counts, uncarried }, writtenOff, isComplete }: FilledFromArchive,
 ): Promise<string> {
   const file = new RecordFile(directory, "not-carried.jsonl");
   const toCheck = new RecordFile(directory, "to-check.jsonl");
   for (const { atMs, ...facts } of uncarried)
-    (doubts.includes(facts.reason) ? toCheck : file).add(
+    (reasonsToReview.includes(facts.reason) ? toCheck : file).add(
       `${JSON.stringify({ at: isoTime(atMs), ...facts })}\n`,
     );
   const unexpected = [
     ...(isComplete
       ? []
       : ["A part of the archive could not be read, so its shipments and refunds are unknown."]),
-    ...dangerText(uncarried, "beyond-damage"),
-    ...dangerText(uncarried, "conflict"),
-    ...dangerText(uncarried, "not-written-off").map((text) => `${text} ${shortageAdvice}`),
-    ...doubts.flatMap((reason) => dangerText(uncarried, reason)),
+    ...riskSummary(uncarried, "beyond-damage"),
+    ...riskSummary(uncarried, "conflict"),
+    ...riskSummary(uncarried, "not-written-off").map((text) => `${text} ${shortageAdvice}`),
+    ...reasonsToReview.flatMap((reason) => riskSummary(uncarried, reason)),
   ];
   if (unexpected.length > 0) {
     const names = [file, toCheck].flatMap(({ count, name }) => (count === 0 ? [] : name)).join(" and ");
@@ -67,7 +67,7 @@ export async function reportCarried(
   const [example] = counts.has("cancellations") ? ["cancellations"] : counts.keys();
   const carried =
     `carried     later changes of earlier orders (${counted}). Do not record them again.\n` +
-    `            If some were the mistake, restore into another directory with --undo ${example} or --undo ORDER.\n`;
+    `            If some of them were mistakes, restore into another directory with --undo ${example} or --undo ORDER.\n`;
   return [
     counts.size === 0 ? "" : carried,
     writtenOff.units === 0
@@ -75,12 +75,12 @@ export async function reportCarried(
       : `written off shipped units that no restored order accounts for (${writtenOff.units}). Add them back before you place such an order again.\n`,
     writtenOff.endedHolds === 0
       ? ""
-      : `released    holds whose units were shipped (${writtenOff.endedHolds}). Refund no payment whose dropped order was shipped.\n`,
+      : `released    holds whose units were shipped (${writtenOff.endedHolds}). Do not refund a dropped order that was shipped.\n`,
     file.count === 0 ? "" : `not carried ${file.finish(`later changes of orders (${file.count})`)}`,
     toCheck.count === 0 ? "" : `to check    ${toCheck.finish(`later changes of orders (${toCheck.count})`)}`,
-    ...[...unexpected, ...dangerText(uncarried, "undone")].map((text) => `warning     ${text}\n`),
+    ...[...unexpected, ...riskSummary(uncarried, "undone")].map((text) => `warning     ${text}\n`),
     uncarried.some(({ reason }) => reason === "undone")
-      ? "            The feed does not announce that. If a refund was paid out, also for a cancellation, the buyer still has the money.\n"
+      ? "            The change feed does not report undone changes. If a refund was paid out, also for a cancellation, the buyer still has the money.\n"
       : "",
   ].join("");
 }

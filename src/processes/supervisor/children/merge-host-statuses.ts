@@ -1,4 +1,4 @@
-/** Joins the status of all hosts of a market. */
+/** Merges the statuses of all hosts of a market into one. */
 
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import { withMemberships } from "./cluster-status.ts";
@@ -15,7 +15,7 @@ const roles = ["order", "catalog", "frontend", "course"];
  * `own` is the status of this host. Its processes are listed first among those of the same role. The highest term decides
  * who leads, because a former leader may not know yet that it was replaced.
  */
-export function joinedStatus(own: ClusterStatus, others: readonly HostStatus[]): ClusterStatus {
+export function mergeHostStatuses(own: ClusterStatus, others: readonly HostStatus[]): ClusterStatus {
   if (others.length === 0) return own;
   const answered = others.flatMap(({ host, cluster }) => (cluster === undefined ? [] : [{ host, cluster }]));
   const leading = [own, ...answered.map(({ cluster }) => cluster)]

@@ -2,8 +2,8 @@
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { portProblem } from "../../../lib/net/port-blocks.ts";
 
-/** The refusal for an unavailable public port, by the operating system's error code. */
-export function publicPortRefusal(host: string, port: number, problem: string): Error {
+/** Builds the error for an unavailable public port from the operating system's error code. */
+export function publicPortFailure(host: string, port: number, problem: string): Error {
   switch (problem) {
     case "EADDRINUSE":
       return usageFailure(
@@ -33,5 +33,5 @@ export function publicPortRefusal(host: string, port: number, problem: string): 
 /** Throws `CommandFailure` if the public port is not available. */
 export async function requirePublicPort(host: string, port: number): Promise<void> {
   const problem = await portProblem(host, port);
-  if (problem !== undefined) throw publicPortRefusal(host, port, problem);
+  if (problem !== undefined) throw publicPortFailure(host, port, problem);
 }

@@ -1,4 +1,7 @@
-/** `archive-upkeep`: order replicas run this subcommand (storage/archive/shipping/maintenance-process.ts). It prints each survey as a line of JSON. */
+/**
+ * The archive's maintenance, which order replicas run as the internal subcommand `archive-upkeep`
+ * (storage/archive/shipping/maintenance-process.ts). It prints each survey of the archive as a line of JSON.
+ */
 import { randomBytes } from "node:crypto";
 import { constants, setPriority } from "node:os";
 import {
@@ -19,8 +22,8 @@ import { takeBackup } from "../../storage/backup/take-backup.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { readOrigin } from "../restore/backup-origin.ts";
 
-/** After its replica has ended, the process has this long to delete an unfinished copy. */
-const cleanUpMs = 1_000;
+/** After its replica has exited, the process has this long to delete an unfinished copy. */
+const cleanupTimeoutMs = 1_000;
 
 export async function run({
   archive,
@@ -38,9 +41,11 @@ export async function run({
   }
   const stopped = new AbortController();
   process.stdin.resume().once("end", () => {
-    stopped.abort(new CommandFailure(exitCodes.failure, "The replica has ended."));
+    stopped.abort(
+      new CommandFailure(exitCodes.failure, "The replica that started this maintenance run has exited."),
+    );
     // `exit` would wait for a thread that hangs in the file system.
-    setTimeout(() => process.kill(process.pid, "SIGKILL"), cleanUpMs).unref();
+    setTimeout(() => process.kill(process.pid, "SIGKILL"), cleanupTimeoutMs).unref();
   });
   const origin = readOrigin(data);
   try {

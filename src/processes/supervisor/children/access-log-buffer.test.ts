@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RequestLines } from "./request-lines.ts";
+import { AccessLogBuffer } from "./access-log-buffer.ts";
 
 test("access log lines are batched, and lines beyond 2 MiB are dropped and counted while the supervisor is stalled", async () => {
   const messages: [bytes: number, dropped: number][] = [];
   const [first, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  const lines = new RequestLines((text, dropped) => {
+  const lines = new AccessLogBuffer((text, dropped) => {
     messages.push([text.length, dropped]);
     first.resolve();
     return taken.promise;

@@ -9,7 +9,7 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 export const consoleTokenVariable = "BAZAAR_CONSOLE_TOKEN";
 
 /** The console's port is this far above the public port: a market on port 8000 has its console on 8100. */
-const abovePublicPort = 100;
+const consolePortOffset = 100;
 const portMax = 65_535;
 
 /** Returns the address with its token. `directory` is the data directory. */
@@ -21,7 +21,7 @@ export async function openConsole(
   const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
   const rights = [...(control ? ["--control"] : []), ...(lab ? ["--lab"] : [])];
   const preferred =
-    requested ?? (port === 0 || port + abovePublicPort > portMax ? 0 : port + abovePublicPort);
+    requested ?? (port === 0 || port + consolePortOffset > portMax ? 0 : port + consolePortOffset);
   const opened = await ConsolePort.open(preferred, {
     command: [
       process.execPath,

@@ -1,7 +1,7 @@
 /** Removes duplicate warnings. Every front-end reports a market-wide warning, but only the first report is printed. */
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 
-export class SharedWarnings {
+export class WarningDeduplicator {
   readonly #shown = new Set<string>();
 
   /** Whether this event is a market-wide warning that an earlier call has already seen. */

@@ -4,14 +4,14 @@
  */
 
 /** Lines are batched for this long before they are sent. A front-end that is killed loses its current batch. */
-const collectMs = 20;
+const batchIntervalMs = 20;
 /** The lines are ASCII, so characters are bytes. */
 const waitingBytesMax = 2 * 1024 * 1024;
 
 /** Sends lines, and the number of lines dropped after them. Resolves when the operating system has accepted the message. */
 export type SendLines = (lines: string, dropped: number) => Promise<void>;
 
-export class RequestLines {
+export class AccessLogBuffer {
   readonly #send: SendLines;
   #waiting = "";
   #dropped = 0;
@@ -34,7 +34,7 @@ export class RequestLines {
 
   async #sendAll(): Promise<void> {
     do {
-      await new Promise((resolve) => setTimeout(resolve, collectMs));
+      await new Promise((resolve) => setTimeout(resolve, batchIntervalMs));
       const sent = this.#send(this.#waiting, this.#dropped);
       this.#waiting = "";
       this.#dropped = 0;

@@ -9,9 +9,9 @@ import { orderName } from "./data-directory.ts";
 import { readSupervisorFile, removeSocketDirectory } from "./supervisor-file.ts";
 
 /** How long to wait for the lock of a supervisor that was just killed and has not exited yet. */
-const supervisorLockMs = 500;
+const supervisorLockTimeoutMs = 500;
 /** How long to wait for the locks of a killed supervisor's replicas, which its watchdog kills. */
-const replicaLockMs = 3_000;
+const replicaLockTimeoutMs = 3_000;
 const lockPollMs = 20;
 
 function lockWithin(directory: string, withinMs: number): Promise<DirectoryLock | undefined> {
@@ -26,8 +26,8 @@ function lockWithin(directory: string, withinMs: number): Promise<DirectoryLock 
 }
 
 /** Locks the data directory. Throws `CommandFailure` if another process holds the lock. */
-export async function lockSystem(directory: string): Promise<DirectoryLock> {
-  const lock = await lockWithin(directory, supervisorLockMs);
+export async function lockDataDirectory(directory: string): Promise<DirectoryLock> {
+  const lock = await lockWithin(directory, supervisorLockTimeoutMs);
   if (lock !== undefined) return lock;
   const holder = readSupervisorFile(directory);
   const user =
@@ -45,7 +45,7 @@ export async function waitForEarlierProcesses(data: string, orders: readonly num
   if (!isRunning(former.pid)) removeSocketDirectory(former.socket);
   for (const id of orders) {
     const directory = join(data, orderName(id));
-    const lock = await lockWithin(directory, replicaLockMs);
+    const lock = await lockWithin(directory, replicaLockTimeoutMs);
     if (lock === undefined) {
       throw usageFailure(
         `${directory} is still in use by a process from an earlier start.`,

@@ -2,11 +2,11 @@
 import type { Fitness } from "../../../protocol/process.ts";
 import { newHostPosition } from "../data-directory/highest-position.ts";
 import type { HostRecord } from "../data-directory/host-record.ts";
-import { hasSuccessor, isClockContradicted, isPoorlyReached } from "./fitness.ts";
-import { currentForMs, type KnownHost } from "./host-registry.ts";
+import { hasBetterConnectedCandidate, hasSuccessor, isClockOutlier } from "./fitness.ts";
+import { type KnownHost, recordStaleAfterMs } from "./host-registry.ts";
 
 /** A replica counts as poorly reachable only after this many syncs, because a new process needs a moment to connect. */
-const poorRoundsMin = 3;
+const poorlyConnectedRoundsMin = 3;
 
 /**
  * A draining host hands over in this sync round, counting consecutive rounds with a successor. Waiting one round lets hosts that
@@ -16,27 +16,28 @@ const poorRoundsMin = 3;
 const handOverRound = 2;
 
 const obstacles = {
-  wrongClock: "most hosts contradict this host's clock: its replicas do not lead until the clock is set",
+  wrongClock:
+    "this host's clock differs from those of most hosts: its replicas do not lead until the clock is corrected",
   // This host may have appended to the truncated log while the other host was away, so its own position check may pass.
   lostLog: "another host has found that the log lacks entries: no replica leads; see `bazaar status`",
   newHost:
-    "a new host cannot tell whether the log is complete, so it leads only after it has met another host. " +
-    "Start one; if all are gone for good, remove each with `bazaar member remove HOST`",
+    "a new host cannot tell whether the log is complete, so it leads only after it has heard from another host. " +
+    "Start another host; if all are gone for good, remove each with `bazaar member remove HOST`",
 } as const;
 
 /** Whether the host knows the market's highest position, unlike a host that has just joined. */
-const isOlder = ({ record }: KnownHost): boolean => record.highestPosition !== newHostPosition;
+const isEstablishedHost = ({ record }: KnownHost): boolean => record.highestPosition !== newHostPosition;
 
-export class LeaderAdvice {
+export class LeaderEligibility {
   readonly #startedAt = performance.now();
   /** For each replica, the number of consecutive syncs in which more hosts could reach another replica. */
-  readonly #poorRounds = new Map<number, number>();
+  readonly #poorlyConnectedRounds = new Map<number, number>();
   /** The number of syncs in a row in which this host was draining and had a successor. */
   #drainRounds = 0;
   #hasSuccessor = false;
-  #isInformed = false;
+  #hasFinishedDiscovery = false;
   #hasWrongClock = false;
-  #hasMetOlderHost = false;
+  #hasMetEstablishedHost = false;
   #obstacle: string | undefined;
 
   /** Explains to the operator why no replica of this host should lead. Undefined if they may lead now or soon. */
@@ -44,7 +45,7 @@ export class LeaderAdvice {
     return this.#obstacle;
   }
 
-  /** Whether a majority of the running hosts contradicts this host's wall clock. */
+  /** Whether a majority of the running hosts disagrees with this host's wall clock. */
   get hasWrongClock(): boolean {
     return this.#hasWrongClock;
   }
@@ -55,19 +56,21 @@ export class LeaderAdvice {
   }
 
   /** The fitness of each of this host's replicas, by id. */
-  judge(self: Omit<HostRecord, "beat">, others: readonly KnownHost[]): ReadonlyMap<number, Fitness> {
+  evaluate(self: Omit<HostRecord, "beat">, others: readonly KnownHost[]): ReadonlyMap<number, Fitness> {
     const current = others.filter(({ isCurrent }) => isCurrent);
     // At its start a host first listens to the others: they may know that its clock is wrong, or that the log is too old.
-    this.#isInformed ||=
-      current.length === others.length || performance.now() - this.#startedAt > currentForMs;
-    this.#hasWrongClock = isClockContradicted(current.flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []));
+    this.#hasFinishedDiscovery ||=
+      current.length === others.length || performance.now() - this.#startedAt > recordStaleAfterMs;
+    this.#hasWrongClock = isClockOutlier(current.flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []));
     const hosts = [self, ...current.map(({ record }) => record)];
-    this.#hasMetOlderHost ||= current.some(isOlder);
+    this.#hasMetEstablishedHost ||= current.some(isEstablishedHost);
     const isUnchecked =
-      self.highestPosition === newHostPosition && !this.#hasMetOlderHost && others.some(isOlder);
+      self.highestPosition === newHostPosition &&
+      !this.#hasMetEstablishedHost &&
+      others.some(isEstablishedHost);
     if (this.#hasWrongClock) this.#obstacle = obstacles.wrongClock;
     else if (current.some(({ record }) => record.isLogLost === true)) this.#obstacle = obstacles.lostLog;
-    else this.#obstacle = isUnchecked && this.#isInformed ? obstacles.newHost : undefined;
+    else this.#obstacle = isUnchecked && this.#hasFinishedDiscovery ? obstacles.newHost : undefined;
     this.#hasSuccessor = hasSuccessor(
       self.orders.map(({ id }) => id),
       hosts,
@@ -75,11 +78,16 @@ export class LeaderAdvice {
     this.#drainRounds = self.isDraining === true && this.#hasSuccessor ? this.#drainRounds + 1 : 0;
     return new Map(
       self.orders.map(({ id }) => {
-        const rounds = isPoorlyReached(id, hosts) ? (this.#poorRounds.get(id) ?? 0) + 1 : 0;
-        this.#poorRounds.set(id, rounds);
-        if (this.#obstacle !== undefined || !this.#isInformed) return [id, "unfit"];
+        const rounds = hasBetterConnectedCandidate(id, hosts)
+          ? (this.#poorlyConnectedRounds.get(id) ?? 0) + 1
+          : 0;
+        this.#poorlyConnectedRounds.set(id, rounds);
+        if (this.#obstacle !== undefined || !this.#hasFinishedDiscovery) return [id, "unfit"];
         if (this.#drainRounds === handOverRound) return [id, "unfit"];
-        return [id, rounds >= poorRoundsMin || this.#drainRounds > handOverRound ? "last-resort" : "fit"];
+        return [
+          id,
+          rounds >= poorlyConnectedRoundsMin || this.#drainRounds > handOverRound ? "last-resort" : "fit",
+        ];
       }),
     );
   }

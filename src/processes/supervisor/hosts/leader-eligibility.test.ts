@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { HostRecord } from "../data-directory/host-record.ts";
 import type { KnownHost } from "./host-registry.ts";
-import { LeaderAdvice } from "./leader-advice.ts";
+import { LeaderEligibility } from "./leader-eligibility.ts";
 
 const record = (id: number, changes: Partial<HostRecord>): HostRecord => ({
   ...{ name: `host-${id}`, address: "127.0.0.1", controlPort: 1, beat: 0, highestPosition: 100 },
@@ -17,9 +17,9 @@ const draining = { isDraining: true, candidates: [] };
 
 /** The verdicts on the replica of a host that begins to drain, for each state of the other host. */
 function verdicts(...others: readonly KnownHost[]): readonly unknown[] {
-  const advice = new LeaderAdvice();
-  advice.judge(record(1, {}), [other()]);
-  return others.map((host) => advice.judge(record(1, draining), [host]).get(1));
+  const advice = new LeaderEligibility();
+  advice.evaluate(record(1, {}), [other()]);
+  return others.map((host) => advice.evaluate(record(1, draining), [host]).get(1));
 }
 
 test("a draining host announces the drain, hands over leadership, and then leads only as a last resort", () => {
