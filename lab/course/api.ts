@@ -18,7 +18,7 @@ export interface ApiParts {
   readonly frontEnd: FrontEnd;
   readonly market: MarketDefinition;
   readonly orders: readonly ServiceAddress[];
-  /** The supervisor's status of all processes. */
+  /** Asks the supervisor for the status of all processes. */
   cluster(): Promise<unknown>;
 }
 
@@ -26,7 +26,10 @@ const notFound = errorAnswer(404, "not-found", "There is nothing here.");
 
 export class CourseApi {
   readonly #parts: ApiParts;
-  /** The name of each item, keyed by its folded name and by its id. The catalog and the cache know only that name. */
+  /**
+   * Maps an item's case-folded name, and its id, to its exact name. The catalog and the cache look items up only by the
+   * exact name.
+   */
   readonly #names = new Map<string, string>();
 
   constructor(parts: ApiParts) {
@@ -87,7 +90,10 @@ export class CourseApi {
   }
 }
 
-/** The parts of the path, without the query; `/api` before it changes nothing. */
+/**
+ * Splits a URL's path into decoded segments, without the query and without a leading `/api`. Returns `undefined` if the
+ * path cannot be decoded.
+ */
 function pathOf(url: string): readonly string[] | undefined {
   const [path = ""] = url.split("?", 1);
   try {

@@ -1,6 +1,6 @@
 /**
- * The catalog of the published protocol: one of the two places that an order changes. It stores the items and their
- * stock. Orders take from the stock, and front-ends are told to drop changed items from their caches.
+ * The catalog of the published protocol. It stores the items and their stock, so an order changes two processes: the
+ * catalog and the order leader. After each change, the catalog tells the front-ends to drop the item from their caches.
  */
 import { assert } from "../../src/lib/assert.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
@@ -21,8 +21,8 @@ import {
 
 const stockFile = "stock.json";
 /**
- * Each trade waits up to this long for a front-end that does not answer an invalidation; shorter than the leader's
- * own timeout.
+ * How long the catalog waits for a front-end to acknowledge a cache invalidation. It is shorter than the time that the
+ * order leader waits for the catalog.
  */
 const invalidationTimeoutMs = 500;
 
@@ -35,7 +35,9 @@ export class Catalog {
   readonly #items = new Map<string, CourseItem>();
   /** Links to the front-ends, which cache items. */
   readonly cachingFrontends = new Set<Link>();
-  /** Observes each trade that has changed the stock, even if nobody is left to receive the reply. */
+  /**
+   * Called for each trade that has changed the stock, even if the leader that requested the trade has died meanwhile.
+   */
   onTrade: ((wish: OrderRequest) => void) | undefined;
 
   constructor(rules: CourseRules, files: CourseFiles) {
@@ -108,7 +110,10 @@ export class Catalog {
     return { kind: "item", item: changed };
   }
 
-  /** Tells the front-ends after the change, and waits for their answers. A lost invalidation is not sent again. */
+  /**
+   * Saves the changed item, then sends an invalidation to each front-end and waits for the answers. A lost invalidation
+   * is not sent again.
+   */
   async #change(item: CourseItem): Promise<void> {
     assert(item.quantity >= 0, "stock is taken only where there is enough");
     this.#items.set(item.name, item);

@@ -1,4 +1,7 @@
-/** Serves a published system's own clients, by the same tables as Bazaar's front-end (src/api/dialects). */
+/**
+ * Serves the HTTP API (dialect) of a published system to that system's own clients. It uses the same translation tables
+ * as Bazaar's front-end (src/api/dialects).
+ */
 import { dialects } from "../../src/api/dialects/all.ts";
 import type { Action } from "../../src/api/dialects/dialect.ts";
 import {
@@ -56,7 +59,10 @@ export function dialectRoute(
   };
 }
 
-/** The error for a process that did not answer, with the reason by which dialects find their own message. */
+/**
+ * Builds the error answer for a catalog or replica that did not answer. Each dialect uses the `reason` field to choose
+ * its own error message.
+ */
 function failureOf(method: string): Answer {
   const reason = method === "GET" ? "unavailable" : "outcome-unknown";
   return errorAnswer(500, reason, "An order replica or the catalog did not answer.");

@@ -1,9 +1,9 @@
-/** The files of the published protocol on a disk. */
+/** Implements `CourseFiles`, the storage of the published protocol, on the real file system. */
 import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { CourseFiles } from "./files.ts";
 
-/** The files in a directory, which is created if necessary. */
+/** Gives access to the files in `directory`, and creates the directory if necessary. */
 export function filesIn(directory: string): CourseFiles {
   let last: Promise<unknown> = mkdir(directory, { recursive: true, mode: 0o700 });
   const next = <T>(write: () => Promise<T>): Promise<T> => {

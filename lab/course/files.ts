@@ -1,6 +1,7 @@
 /**
- * The files of the published protocol: text that is appended to or replaced. No document mentions a sync, so there is
- * none. If the machine crashes, unwritten data is lost; a kill may tear the last write.
+ * The storage of the published protocol: text files that are appended to or replaced. Files are never fsynced, because
+ * no description of the published systems mentions it. If the machine crashes, unwritten data is lost; a kill may tear
+ * the last write.
  */
 
 /** Writes are executed one after another, in the order of the calls. */
@@ -12,7 +13,10 @@ export interface CourseFiles {
   replace(name: string, text: string): Promise<void>;
 }
 
-/** The lines that are valid JSON, and the number of others, such as lines that a kill has torn. */
+/**
+ * Parses JSON Lines. Returns the parsed lines, and the number of lines that are not valid JSON, such as those that a
+ * kill has torn.
+ */
 export function readLines<T>(text: string): { readonly lines: readonly T[]; readonly torn: number } {
   const lines: T[] = [];
   let torn = 0;

@@ -34,14 +34,17 @@ export class FrontEnd {
   readonly #cache = new Map<string, Answer>();
   readonly counts = { entries: 0, hits: 0, misses: 0, evictions: 0, bypasses: 0, lapses: 0 };
   leader: number | undefined;
-  /** The choice of a leader that is in progress. */
+  /** Set while this front-end is choosing a leader, so that concurrent requests wait for the same choice. */
   #choosing: Promise<void> | undefined;
 
   constructor(parts: FrontEndParts) {
     this.#parts = parts;
   }
 
-  /** Requests from the catalog. If an invalidation is lost, the old item stays in the cache until it is evicted. */
+  /**
+   * Handles cache invalidations from the catalog. If one is lost, the stale item stays in the cache until it is
+   * evicted.
+   */
   readonly handle: Handler = async (request: Request): Promise<Reply> => {
     if (request.kind !== "invalidate")
       throw new NoAnswer(`a front-end does not handle ${request.kind} requests`);
@@ -62,8 +65,8 @@ export class FrontEnd {
   }
 
   /**
-   * The replica with the highest id that answers a ping becomes leader, and all replicas are notified before it gets a
-   * request. A paused replica learns of it too late. Concurrent callers share one choice.
+   * Chooses as leader the replica with the highest id that answers a ping. The front-end notifies all replicas before
+   * it sends the new leader a request; a paused replica gets the notice too late. Concurrent callers share one choice.
    */
   chooseLeader(): Promise<void> {
     this.#choosing ??= this.#choose().finally(() => {
@@ -146,7 +149,8 @@ export class FrontEnd {
         return await link.ask(request);
       } catch (error) {
         if (!(error instanceof NoAnswer) || attempt === attemptsMax) throw error;
-        // The old leader may have carried out the request, or still be doing so: nothing checks that.
+        // The old leader may have carried out the request, or still be doing so. The front-end resends it without
+        // checking.
         if (this.leader === leader) await this.chooseLeader();
       }
     }

@@ -1,6 +1,6 @@
 /**
- * The front-end's HTTP server: plain `node:http` with JSON bodies. Replies contain no position, because the protocol
- * has none.
+ * The front-end's HTTP server: plain `node:http` with JSON bodies. Unlike Bazaar's replies, these contain no log
+ * position, because the published protocol has none.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Address } from "../../src/lib/net/address.ts";

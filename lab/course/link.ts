@@ -13,8 +13,8 @@ import { type Handler, type Link, NoAnswer, type Reply, type Request, tryToAsk }
 export const frames = { request: 64, reply: 65, failed: 66 } as const;
 
 /**
- * A process that does not answer within this time is considered dead. Longer than any answer takes, shorter than a
- * typical pause.
+ * A process that does not answer within this time is considered dead. The time is longer than any healthy process
+ * needs, and shorter than a typical pause of a process.
  */
 const answerWithinMs = 2_000;
 /** Time limit for establishing a connection. */
@@ -28,7 +28,7 @@ interface PendingRequest {
   readonly timer: NodeJS.Timeout;
 }
 
-/** One end of a link, across reconnects. */
+/** One end of a link between two processes. It matches replies to requests, and outlives individual connections. */
 class LinkEnd implements Link {
   readonly #send: (frame: Outgoing<Message>, message: Message) => boolean;
   readonly #handle: Handler;
@@ -105,7 +105,10 @@ function writeMessage(body: ByteWriter, { correlationId, content }: Message): vo
   body.string(JSON.stringify(content));
 }
 
-/** The content is trusted: the handshake has verified cluster and version. */
+/**
+ * Parses a frame's JSON. Its shape is not validated, because the handshake has verified the sender's cluster and
+ * version.
+ */
 function parse(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -115,8 +118,8 @@ function parse(text: string): unknown {
 }
 
 /**
- * A link to a listening process. It reconnects whenever the connection is lost, and immediately if there is a request
- * to send. So running processes are reached, and dead ones are detected.
+ * The client end of a link to a listening process. It reconnects whenever the connection is lost. A request to send
+ * triggers an immediate attempt, so a process that is running is always reached, and a dead one is detected.
  */
 export class DialledLink implements Link {
   readonly #address: DialedAddress;
@@ -196,8 +199,8 @@ export interface ConnectedPeer {
 }
 
 /**
- * `greet` is called for each process that connects, with a link back to it. Rejects with the operating system's
- * error.
+ * Accepts connections at `address`, and calls `greet` for each process that connects, with a link back to that process.
+ * Rejects with the operating system's error if it cannot listen.
  */
 export function listen(
   address: Address,

@@ -32,11 +32,14 @@ export interface OrderRequest {
   readonly name: string;
   readonly side: Side;
   readonly quantity: number;
-  /** Stored with the order. The flask dialect keeps the client's spelling of the side in it. */
+  /**
+   * Free text that is stored with the order. The flask dialect uses it to remember how the client spelled "buy" or
+   * "sell".
+   */
   readonly reference?: string;
 }
 
-/** An edit of an item that is not an order. */
+/** A direct edit of an item's stock or price, as opposed to an order. */
 export interface ItemUpdate {
   /** Units to add to the stock; negative to remove some. */
   readonly delta: number;

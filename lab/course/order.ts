@@ -1,9 +1,8 @@
 /**
- * An order replica of the published protocol: besides the catalog, the second process whose state an order changes. The
- * replica that the front-end has chosen as leader takes the stock from the catalog, assigns the next number, appends
- * the order to its own file, sends it to each other replica, waits for their answers, and then answers. Asterix's
- * design assumes that the leader does not die before it has notified all replicas. If it does, nothing repairs the
- * partial result.
+ * An order replica of the published protocol. The replica that the front-end has chosen as leader handles an order in
+ * these steps: it takes the stock from the catalog, assigns the next number, appends the order to its own file, sends
+ * it to each other replica, waits for their answers, and then answers the front-end. Asterix's design assumes that the
+ * leader does not die before it has notified all replicas. If it does, nothing repairs the partial result.
  *
  * UNSAFE on purpose: docs/course/published-protocol.md describes the faults.
  */
@@ -26,7 +25,10 @@ const orderFile = "orders.log";
 const catchUpOrdersMax = 10_000;
 /** The timeout for the catalog's answer. It is shorter than the front-end's timeout for the whole order. */
 const tradeWithinMs = 1_500;
-/** The followers share this time, so that silent ones do not make the front-end give up on a healthy leader. */
+/**
+ * Total time for sending an order to all followers, divided equally among them. So unresponsive followers cannot delay
+ * a healthy leader until the front-end gives up on it.
+ */
 const replicateWithinMs = 1_000;
 
 export interface ReplicaParts {
@@ -44,11 +46,14 @@ export class OrderReplica {
   readonly #orders = new Map<number, CourseOrder>();
   readonly #hash = new HashSum();
   readonly #encoder = new TextEncoder();
-  /** The highest number written, whoever assigned it. */
+  /** The highest order number in this replica's log, whichever leader assigned it. */
   #lastNumber = -1;
   #leader: number | undefined;
   readonly #caughtUp = Promise.withResolvers<void>();
-  /** The trades in progress, each with its order number once it has one. The simulator times its kills by them. */
+  /**
+   * The order requests in progress, each with its order number once it has one. The simulator reads this map to kill a
+   * leader in the middle of an order.
+   */
   readonly executing = new Map<OrderRequest, number | undefined>();
 
   constructor(parts: ReplicaParts) {
@@ -56,8 +61,8 @@ export class OrderReplica {
   }
 
   /**
-   * Load the file, then ask the other replicas for later orders. `handle` must already be reachable, so that no order
-   * is missed meanwhile. For that, asterix locks the leader's file.
+   * Loads the order log, then asks the other replicas for later orders. Peers must already be able to call `handle`, so
+   * that this replica misses no order meanwhile. (Asterix achieves that by locking the leader's file.)
    */
   async load(): Promise<void> {
     const { lines, torn } = readLines<CourseOrder>(await this.#parts.files.read(orderFile));
@@ -72,7 +77,8 @@ export class OrderReplica {
   }
 
   readonly handle: Handler = async (request: Request): Promise<Reply> => {
-    // Replicas that start together would otherwise wait for each other.
+    // Catch-up requests are answered even while this replica is catching up. Otherwise, replicas that start together
+    // would wait for each other.
     if (request.kind !== "missed") await this.#caughtUp.promise;
     switch (request.kind) {
       case "ping":
@@ -107,7 +113,8 @@ export class OrderReplica {
       state: this.#leader === this.#parts.id ? "leader" : "follower",
       ...(this.#leader !== undefined && { leader: this.#leader }),
       orders: this.#orders.size,
-      // `check` compares replicas at equal positions: here the number of orders written.
+      // `bazaar check` compares replicas that report the same position. This protocol uses the number of stored orders
+      // as its position.
       position: this.#orders.size,
       stateHash: formatHash(this.#hash.value()),
     } as const;
@@ -127,8 +134,9 @@ export class OrderReplica {
   }
 
   /**
-   * Notify one follower after the other, and wait for each answer, as asterix's output shows. A follower that does not
-   * answer is skipped, so a single replica can serve, and so can a leader that is cut off.
+   * Sends the order to one follower after the other, and waits for each answer, as asterix's published output shows.
+   * The leader skips a follower that does not answer. So a single replica can take orders, and so can a leader that is
+   * cut off from the others.
    */
   async #replicate(order: CourseOrder): Promise<void> {
     const { peers } = this.#parts;
@@ -152,7 +160,10 @@ export class OrderReplica {
     if (this.#keep(order)) await this.#parts.files.append(orderFile, JSON.stringify(order));
   }
 
-  /** Returns false for a known number. As in asterix's source, such an order is ignored, even if it differs. */
+  /**
+   * Adds the order to the in-memory state. Returns false if its number is already taken: as in asterix's source, the
+   * order is then ignored, even if it differs from the stored one.
+   */
   #keep(order: CourseOrder): boolean {
     if (this.#orders.has(order.number)) return false;
     this.#orders.set(order.number, order);

@@ -1,4 +1,7 @@
-/** Starts the processes of the published protocol: connects its logic, which does no I/O, to sockets, files and timers. */
+/**
+ * Starts the processes of the published protocol. The protocol's logic does no I/O; this file connects it to sockets,
+ * files and timers.
+ */
 import { present } from "../../src/lib/assert.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import type {
@@ -42,8 +45,9 @@ export async function startCourseCatalog(
 }
 
 /**
- * Resolves when the replica listens, has loaded its orders, and has copied later ones from the other replicas. Waits
- * for the catalog without a limit. Rejects with the operating system's error if the port is taken.
+ * Starts an order replica. Resolves when the replica listens, has loaded its orders, and has copied later ones from the
+ * other replicas. It first waits for the catalog, without a timeout. Rejects with the operating system's error if the
+ * port is taken.
  */
 export async function startCourseOrder(
   config: CourseOrderConfig,
@@ -80,12 +84,15 @@ export async function startCourseOrder(
   };
 }
 
-/** Asterix's script starts the replicas first; the supervisor starts all processes at once. */
+/**
+ * How long a starting front-end waits for the order replicas. It has to wait because our supervisor starts all
+ * processes at once, whereas asterix's script starts the replicas first.
+ */
 const replicasWithinMs = 5_000;
 
 /**
- * Resolves when the front-end has chosen a leader and listens. Waits for the catalog without a limit, and for the
- * replicas for a few seconds. Rejects with the operating system's error if the port is taken.
+ * Starts a front-end. Resolves when it has chosen a leader and listens. It first waits for the catalog without a
+ * timeout, and for the replicas for a few seconds. Rejects with the operating system's error if the port is taken.
  */
 export async function startCourseFrontend(
   config: CourseFrontendConfig,

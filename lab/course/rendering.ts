@@ -18,7 +18,7 @@ export interface HttpReply {
   readonly body: string;
   /** The body's media type. */
   readonly type: string;
-  /** A flat list of names and values. */
+  /** HTTP headers as a flat list: name, value, name, value, and so on. */
   readonly headers?: readonly string[];
 }
 
@@ -63,7 +63,10 @@ export function errorAnswer(code: number, reason: string, message: string, facts
   return { status: code, body: { error: { code, reason, message, ...facts } } };
 }
 
-/** The outcome is unknown, and there is no key for a safe retry. */
+/**
+ * Builds a 500 answer that says that the request may have taken effect. This protocol has no idempotency keys, so a
+ * retry is not safe.
+ */
 export function unknownOutcomeAnswer(why: string): Answer {
   return errorAnswer(
     500,
@@ -92,7 +95,10 @@ const fieldsOf = (body: unknown) => (body ?? {}) as { readonly [field: string]: 
 const isIntegerIn = (value: unknown, min: number, max: number): value is number =>
   typeof value === "number" && Number.isInteger(value) && min <= value && value <= max;
 
-/** Parses the body of `POST /orders`, which has one line. An item's id becomes digits. Other fields are ignored. */
+/**
+ * Parses the body of `POST /orders`, which must have exactly one order line. An item given by id gets the id's digits
+ * as its `name`. Unknown fields are ignored.
+ */
 export function readOrderRequest(body: unknown): OrderRequest | Answer {
   const { lines = [body], type = "buy", reference } = fieldsOf(body);
   if (!Array.isArray(lines) || lines.length !== 1)

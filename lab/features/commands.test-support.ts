@@ -1,4 +1,4 @@
-/** Random commands of the kernel and of all features, for property tests. */
+/** Generates random commands of the market's core and of all features, for property tests. */
 import fc from "fast-check";
 import { acknowledgement, tick } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
@@ -34,7 +34,10 @@ export const generators: ArbitrariesByKind = Object.assign(
 
 const operator = { id: 0, name: "local" };
 
-/** The actor is usually the operator, whose commands are accepted even when the market requires keys. */
+/**
+ * Generates the caller of a command. It is usually the operator, whose commands are accepted even when the market
+ * requires API keys.
+ */
 const actors = fc.oneof(
   { weight: 3, arbitrary: fc.constant(undefined) },
   { weight: 6, arbitrary: fc.constant({ key: operator }) },
@@ -43,7 +46,7 @@ const actors = fc.oneof(
   fc.integer({ min: 3, max: 12 }).map((id) => ({ key: { id, name: "web" } })),
 );
 
-/** Any command for a market that is bootstrapped and keeps its rules. */
+/** Generates any command except those that bootstrap a market or change its rules version. */
 export const someCommand: fc.Arbitrary<Command> = fc
   .tuple(fc.oneof(...Object.values(generators)), actors)
   .map(([command, by]) => (by === undefined || !("id" in command) ? command : { ...command, by }));

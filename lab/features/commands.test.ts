@@ -5,13 +5,13 @@ import { schema } from "../../src/app/schema.ts";
 import { generators } from "./commands.test-support.ts";
 
 /**
- * These commands are never drawn, because each test chooses its own market and rules. bootstrap.test.ts and
- * rules.test.ts in src/market/core test these commands.
+ * The commands that have no random generator, because each property test bootstraps its own market and chooses its own
+ * rules version. bootstrap.test.ts and rules.test.ts in src/market/core test these commands.
  */
 const notDrawn = ["found", "found-items", "adopt-rules"];
 
 for (const { name } of schema.commands.filter((each) => !notDrawn.includes(each.name))) {
-  test(`property tests draw the command ${name}`, () => {
+  test(`the command ${name} has a random generator for property tests`, () => {
     const feature = schema.features.find(({ commands }) => commands.some((each) => each.name === name));
     const file = feature === undefined ? "commands" : `${feature.name}/generator`;
     const { weight, arbitrary } =

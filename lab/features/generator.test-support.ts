@@ -1,6 +1,6 @@
 /**
- * The form of a feature's generator, and what all generators share. They draw from few items, few ids and small stocks,
- * so that their commands affect each other.
+ * The type of a feature's random command generator, and the fast-check arbitraries that all generators share. They draw
+ * from few items, few ids and small stocks, so that the generated commands affect each other.
  */
 import fc from "fast-check";
 import { inSession, underKey } from "../../src/app/fixture.test-support.ts";
@@ -14,7 +14,10 @@ type CommandOfFeature<F extends { readonly commands: readonly unknown[] }> = Ext
   { readonly kind: string }
 >;
 
-/** Random commands of each kind that a feature has. An order has the weight 24, and a rare command 3. */
+/**
+ * Maps each kind of command of a feature to a weighted fast-check arbitrary. For scale: placing an order has the weight
+ * 24, and a rare command has 3.
+ */
 export type CommandGenerator<F extends { readonly commands: readonly unknown[] }> = {
   readonly [C in CommandOfFeature<F> as C["kind"]]: fc.WeightedArbitrary<C>;
 };
@@ -36,7 +39,7 @@ export const requestId: fc.Arbitrary<RequestId> = fc.oneof(
     }),
 );
 
-/** The optional field of releases and cancellations. */
+/** Generates the optional `writeOff` field of commands that release a hold or cancel an order. */
 export const writeOff = fc.constantFrom<{ readonly writeOff?: true }>({}, {}, {}, { writeOff: true });
 
 export const earlyOrder = fc.constantFrom(0, 0, 1, 2).map((number) => orderNumber(number));

@@ -1,6 +1,6 @@
 /**
- * Runs the published protocol in the simulator, which must find its known violations. That it does so is evidence
- * that the simulator and the checkers would find such faults in our own system.
+ * Runs the deliberately unsafe published protocol (lab/course) in the simulator, which must find its known violations.
+ * This is evidence that the simulator and the checkers would also find such faults in Bazaar.
  */
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
@@ -21,7 +21,7 @@ async function verdictOn({ header, operations }: Recording) {
   return await verifyHistory(Readable.from([text]));
 }
 
-test("the search finds lost orders, doubled orders and stock taken without an order", async (t) => {
+test("simulating the unsafe course protocol finds lost orders, doubled orders and stock taken without an order", async (t) => {
   const from = firstSeed();
   const options = { from, seeds: 400, seconds, faults: true, workers: 1 };
   const result = await searchViolations(options);
@@ -38,11 +38,12 @@ test("the search finds lost orders, doubled orders and stock taken without an or
   assert.match(formatSearch(result, options), /VIOLATIONS FOUND, as expected/);
 });
 
-test("the published protocol loses orders or stock only under crashes that its assumptions exclude", async () => {
+test("the unsafe course protocol loses orders or stock only under crashes that its published design assumes never happen", async () => {
   const options = { from: 1, seeds: 30, seconds: 5, faults: true, workers: 1 };
   const assumed = await searchViolations({ ...options, model: "assumed" });
   assert.equal(assumed.histories, options.seeds);
-  // Both kinds come from an order that is sent again after its leader died just before answering.
+  // "doubled" and "refused but placed" both occur when the front-end resends an order whose leader died just before
+  // answering.
   assert.deepEqual(
     Object.keys(assumed.counts).filter((kind) => kind !== "refused but placed"),
     ["doubled"],
@@ -55,7 +56,7 @@ test("the published protocol loses orders or stock only under crashes that its a
   assert.ok(kindsOf(crashes.proofs).includes("unrecorded"));
 });
 
-test("a seed gives the same result again, in another process", async () => {
+test("simulating the course protocol with the same seed gives the same result in another process", async () => {
   const from = firstSeed();
   const once = async (): Promise<readonly string[]> => {
     const told: string[] = [];
@@ -82,7 +83,7 @@ test("without faults and concurrency, the published protocol's histories are acc
   assert.ok(isAsExpected(result, options));
 });
 
-test("the search fails if an expected kind of violation is missing, or if a history without faults is rejected", () => {
+test("the search for the course protocol's violations fails if it misses an expected kind, or if it rejects a run without faults", () => {
   const none = { histories: 1, rejected: 1, operations: 1, counts: {}, proofs: [], realSeconds: 1 };
   const options = { from: 1, seeds: 1, seconds };
   const underFaults = { ...options, faults: true };

@@ -1,7 +1,7 @@
 /**
- * `sim --log course`: runs histories of the published protocol until every expected kind of violation is found.
- * Reports the smallest history that proves each, and the command that replays it. With a fault model it runs all
- * seeds, and counts the histories that show each kind.
+ * Implements `sim --log course`: simulates the unsafe published protocol with one seed after another, until every
+ * expected kind of violation is found. For each kind, it reports a minimized history that proves it, and the command
+ * that replays it. With `--fault-model`, it runs all seeds, and counts the histories that show each kind.
  */
 import type { Recording } from "../check/history.ts";
 import { runTasks } from "./runner.ts";
@@ -13,11 +13,11 @@ export interface ViolationSearchOptions {
   readonly from: number;
   /** The maximum number of histories. */
   readonly seeds: number;
-  /** Virtual seconds until the fault phase of a history ends. */
+  /** How long each simulated run injects faults, in virtual seconds. */
   readonly seconds: number;
-  /** Without faults every history must be accepted, and all seeds are run. */
+  /** Whether to inject faults. If not, all seeds are run, and the checkers must accept every history. */
   readonly faults: boolean;
-  /** Injects only these faults, runs all seeds, and expects no particular violation. */
+  /** If set, the search injects only this model's faults, runs all seeds, and expects no particular violation. */
   readonly model?: FaultModel | undefined;
   readonly workers?: number;
 }
@@ -36,10 +36,13 @@ export interface Proof {
 
 export interface ViolationSearch {
   readonly histories: number;
-  /** Histories whose answers no sequential execution explains. */
+  /** The number of histories that the checkers rejected, because no sequential execution explains their answers. */
   readonly rejected: number;
   readonly operations: number;
-  /** Histories that prove each kind; one history may prove several. `other`: rejected, but no kind is proven. */
+  /**
+   * The number of histories that prove each kind of violation; one history may prove several. `other` counts rejected
+   * histories that prove none of the known kinds.
+   */
   readonly counts: Readonly<Partial<Record<ViolationKind | "other", number>>>;
   readonly proofs: readonly Proof[];
   /** Expected kinds that were not found. */
@@ -66,7 +69,10 @@ function* tasksOf(options: ViolationSearchOptions): Generator<Task> {
   for (let i = 0; i < options.seeds; i++) yield taskOf(options.from + i, options, false);
 }
 
-/** Rejects if a history ended in an error instead of a verdict. */
+/**
+ * Simulates one seed after another, and collects the violations found. Rejects if a run crashes instead of producing a
+ * verdict.
+ */
 export async function searchViolations(options: ViolationSearchOptions): Promise<ViolationSearch> {
   const began = performance.now();
   const { from, faults, model, workers } = options;
@@ -90,7 +96,7 @@ export async function searchViolations(options: ViolationSearchOptions): Promise
     if (answer.violations.length === 0) counts.other = (counts.other ?? 0) + 1;
     for (const { kind, recording } of answer.violations) {
       counts[kind] = (counts[kind] ?? 0) + 1;
-      // Workers finish out of order: the lowest seed counts, not the first answer.
+      // Workers finish out of order. Keep the proof with the lowest seed, so that the result does not depend on timing.
       if ((proofs.get(kind)?.seed ?? Number.POSITIVE_INFINITY) < seed) continue;
       proofs.set(kind, {
         kind,
@@ -139,7 +145,7 @@ export async function replayCourse(options: ViolationSearchOptions): Promise<boo
   return rejected === options.faults;
 }
 
-/** A summary as text. */
+/** Formats the search's result for the terminal. */
 export function formatSearch(result: ViolationSearch, options: ViolationSearchOptions): string {
   const { histories, rejected, operations, proofs, missing, realSeconds } = result;
   const told = proofs.map((proof) => {

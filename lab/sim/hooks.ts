@@ -1,10 +1,10 @@
 /**
- * A module loader hook, loaded before anything else (`node --import`). It puts production modules into the simulated
- * world.
+ * A module loader hook that makes production code run in the simulator. It is loaded before anything else (`node
+ * --import`).
  *
- * The source files are those of production; only their access to the outside changes. Global timers and clocks come
- * from modules/clock.ts, and `node:net`, `node:http`, the disk and others from the files in `modules`. Production code does
- * not know about this. A *mutant* (mutants.ts) changes one line of one file in the same way.
+ * The simulator runs the unchanged production source files, and replaces only their access to the outside. Global
+ * timers and clocks come from modules/clock.ts. `node:net`, `node:http`, the disk and others come from the other files
+ * in `modules`. The hook can also insert a *mutant* (mutants.ts), a deliberate bug that changes one line of one file.
  */
 import { isBuiltin, registerHooks } from "node:module";
 import {
@@ -16,7 +16,10 @@ import {
 } from "./substitutions.ts";
 
 const mutant = process.env.BAZAAR_SIM_MUTANT;
-/** Loaded on demand: an installed package contains no mutants. */
+/**
+ * Inserts the selected deliberate bug into source text. mutants.ts is imported only if needed, because the installed
+ * package does not contain it.
+ */
 const mutate = mutant === undefined ? undefined : (await import("./mutants.ts")).mutatorFor(mutant);
 
 const format = import.meta.url.endsWith(".ts") ? "module-typescript" : "module";

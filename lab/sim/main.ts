@@ -1,6 +1,6 @@
 /**
- * `bazaar sim`: runs simulated histories of the whole system, reports those that broke a promise with the command
- * that replays them, and counts which faults and states were covered.
+ * Implements `bazaar sim`, which simulates the whole system once for each seed. It reports each run that violated a
+ * guarantee, with the command that replays it, and counts which faults and states were covered.
  */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,10 +16,13 @@ export interface SimulateOptions {
   readonly seeds: number;
   /** Runs for this many wall-clock minutes, instead of a fixed number of seeds. */
   readonly minutes: number | undefined;
-  /** Virtual seconds until the fault phase of a history ends. */
+  /** How long each simulated run injects faults, in virtual seconds. */
   readonly seconds: number;
   readonly faults: boolean;
-  /** Whether an external engine keeps the log. */
+  /**
+   * Whether the replicas keep their log in a simulated external engine, such as etcd, instead of using the built-in
+   * Raft.
+   */
   readonly hasEngine?: boolean;
   /** The number of processes that run histories. Default: one for each processor. */
   readonly workers?: number;
@@ -42,7 +45,7 @@ export interface SimReport {
   readonly operations: number;
   readonly orders: number;
   readonly longestGapMs: number;
-  /** Histories that were run a second time; both runs must give the same trace hash. */
+  /** The number of seeds that were run twice to check determinism. Both runs must give the same trace hash. */
   readonly replayed: number;
   readonly failures: readonly Failure[];
   /** How often each fault was injected and each state was reached. */
@@ -52,7 +55,10 @@ export interface SimReport {
   readonly realSeconds: number;
 }
 
-/** After this many histories every situation must have occurred. */
+/**
+ * If at least this many histories are simulated with faults, every fault and state in the coverage list must occur at
+ * least once.
+ */
 const historiesForFullCoverage = 200;
 /**
  * The wall-clock time limit for one history. A history of two virtual minutes takes less than a tenth of it, even on a
@@ -67,7 +73,10 @@ function replayCommand(seed: number, { seconds, faults, hasEngine }: SimulateOpt
   return `npm run bazaar -- sim --seed ${seed} --seconds ${seconds}${faults ? "" : " --no-faults"}${log}`;
 }
 
-/** Consecutive seeds, some of them twice, until there are enough or the time is over. */
+/**
+ * Yields a task for each consecutive seed, until `seeds` are done or the time `endsAt` has come. Some seeds are yielded
+ * twice, to check determinism.
+ */
 function* tasksOf(options: SimulateOptions, endsAt: number): Generator<Task> {
   const { from, seeds, seconds, faults, minutes } = options;
   const log = options.hasEngine === true ? ({ log: "engine" } as const) : {};
@@ -154,7 +163,7 @@ export async function simulate(
   };
 }
 
-/** Run one seed and print its trace. Returns whether every promise was kept. */
+/** Runs one seed and prints its trace. Returns whether the run violated no guarantee. */
 export async function replay(options: SimulateOptions, seed: number): Promise<boolean> {
   let fine = false;
   const task: Task = {

@@ -1,4 +1,7 @@
-/** Runs histories with a mutant until one breaks a promise or the seeds run out. */
+/**
+ * Tests whether the simulator detects a mutant (a deliberate bug). It runs one seed after another with the bug
+ * inserted, until a run violates a guarantee or the seeds run out.
+ */
 import { readFileSync } from "node:fs";
 import { hasMailOrderShop } from "../features/fulfillments/simulation.ts";
 import { sellsScarceGoods } from "../features/waiting-room/simulation.ts";
@@ -13,7 +16,7 @@ export interface HuntOptions {
   readonly from: number;
   /** The maximum number of seeds. */
   readonly seeds: number;
-  /** Virtual seconds until the fault phase of a history ends. */
+  /** How long each simulated run injects faults, in virtual seconds. */
   readonly seconds: number;
   readonly workers?: number;
 }
@@ -25,10 +28,13 @@ export interface Hunt {
   readonly cpuSeconds: number;
 }
 
-/** Some bugs cause endless loops. */
+/** The wall-clock time limit for one simulated run. It is needed because some deliberate bugs cause endless loops. */
 const historyLimitMs = 300_000;
 
-/** Bugs of the log on an external engine occur only in histories with one. */
+/**
+ * Yields a task for each seed that can expose the mutant. It skips seeds that lack the scenario which the mutant needs,
+ * and selects the external log engine if the mutant needs that.
+ */
 function* tasksOf({ from, seeds, seconds }: HuntOptions, mutant: string | undefined): Generator<Task> {
   const { needsEngine, needsScarceGoods, needsOvertakenOrders, needsShipping }: Partial<Mutant> =
     mutant === undefined ? {} : mutantNamed(mutant);
@@ -40,7 +46,10 @@ function* tasksOf({ from, seeds, seconds }: HuntOptions, mutant: string | undefi
   }
 }
 
-/** The source texts of the files that a mutant changes. Throws unless each text to replace occurs exactly once. */
+/**
+ * Returns the source of each file that a mutant changes, with the bug inserted. Throws unless each text to replace
+ * occurs exactly once.
+ */
 export function changedTexts(name: string): readonly string[] {
   const mutant = mutantNamed(name);
   return editsOf(mutant).map(({ file }) =>
@@ -48,9 +57,13 @@ export function changedTexts(name: string): readonly string[] {
   );
 }
 
-/** `mutant`: its name; `undefined` runs the unchanged code. */
+/**
+ * Simulates one seed after another with the named mutant, until one run detects it. If `mutant` is `undefined`, it runs
+ * the unchanged code.
+ */
 export async function hunt(mutant: string | undefined, options: HuntOptions): Promise<Hunt> {
-  // A mutant that does not load would end every worker, which must not count as caught.
+  // First verify that the mutant still applies to the source. Otherwise every worker would crash, and that would look
+  // like a detection.
   if (mutant !== undefined) changedTexts(mutant);
   let caught: Hunt["caught"];
   let done = 0;
@@ -77,8 +90,8 @@ export async function hunt(mutant: string | undefined, options: HuntOptions): Pr
     // A mutant may also crash its worker.
     caught ??= { seed: options.from + done, by: firstLine(String(error)) };
   }
-  // Without this check, a mutant would seem caught when the code around it has changed, and its text is no longer the
-  // bug.
+  // A ReferenceError means that the mutant's text uses a name that the code no longer has. That must not count as
+  // detecting the bug.
   if (mutant !== undefined && caught?.by.includes("ReferenceError"))
     throw new Error(`the mutant ${mutant} uses a name that does not exist; rewrite it: ${caught.by}`);
   const seeds = caught === undefined ? done : caught.seed - options.from + 1;

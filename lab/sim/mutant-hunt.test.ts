@@ -3,9 +3,13 @@ import { test } from "node:test";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { hunt } from "./mutant-hunt.test-support.ts";
 
-/** Mutants that a few seeds catch; `npm run mutants` runs all. */
+/**
+ * The deliberate bugs that a few seeds suffice to detect, each with the expected failure message. `npm run mutants`
+ * tries all bugs.
+ */
 const quick = [
-  // A negative stock can also fail to decode in a copied state, so that the replica never recovers.
+  // This bug can also show as a DecodeError: a negative stock fails to decode in a copied state, so that the replica
+  // never recovers.
   [
     "oversold-by-one",
     /is oversold: order-\d has -\d+ of it|all have applied the same|at least \d+ after order \d+, but the maximum is \d+|DecodeError/,
@@ -18,12 +22,12 @@ const quick = [
 const options = { from: 1, seeds: 60, seconds: 20, workers: 1 };
 
 for (const [name, by] of quick.slice(0, byDepth(1, 1, quick.length))) {
-  test(`the simulator catches ${name}`, async () => {
+  test(`the simulator detects the deliberately inserted bug ${name}`, async () => {
     const { caught } = await hunt(name, options);
     assert.match(caught?.by ?? "not caught", by);
   });
 }
 
-test("an unknown mutant is an error, and does not count as caught", async () => {
+test("asking the simulator to detect a mutant with an unknown name is an error, not a detection", async () => {
   await assert.rejects(hunt("nobody", options), /no mutant/);
 });

@@ -13,15 +13,18 @@ export interface Mutant extends Edit {
   readonly name: string;
   /** The rule that the mutant breaks. */
   readonly rule: string;
-  /** Switches off one of `assertions`, which would stop the process first. The simulator must then find the bug itself. */
+  /**
+   * An extra edit that disables one of the production `assertions`, which would otherwise stop the process first. The
+   * simulator's own checks must then find the bug.
+   */
   readonly without?: Edit;
-  /** Only histories with the log on an external engine find this bug. */
+  /** Set if only simulated runs with an external log engine can find this bug. */
   readonly needsEngine?: true;
-  /** Only histories that sell scarce goods find this bug, so the others are skipped. */
+  /** Set if only simulated runs that sell scarce goods can find this bug. Other seeds are then skipped. */
   readonly needsScarceGoods?: true;
-  /** Only histories with overtaken orders (market/overtaken-orders.ts) find this bug. */
+  /** Set if only simulated runs with the scenario of market/overtaken-orders.ts can find this bug. */
   readonly needsOvertakenOrders?: true;
-  /** Only histories with a mail-order shop find this bug. */
+  /** Set if only simulated runs with the mail-order shop can find this bug. */
   readonly needsShipping?: true;
 }
 
@@ -33,18 +36,21 @@ export const requiringScarceGoods = (table: MutantTable): MutantTable =>
     Object.entries(table).map(([name, mutant]) => [name, { ...mutant, needsScarceGoods: true }]),
   );
 
-/** Edits that disable the product's own assertions. */
+/** Edits that disable assertions in the production code. */
 export const assertions = {
-  /** The ledger asserts that no stock goes below zero. */
+  /** Disables the ledger's assertion that no stock goes below zero. */
   stock: { file: "market/stock/ledger.ts", from: "left.quantity >= 0 && left.held >= 0", to: "true" },
-  /** The leader asserts that an entry changed only items in its write set. */
+  /** Disables the leader's assertion that a log entry changed only the items predicted in its write set. */
   writeSet: { file: "processes/replica/leader-term.ts", from: "writeSet.all ? [] : changed", to: "[]" },
 } as const satisfies Readonly<Record<string, Edit>>;
 
 export const editsOf = (mutant: Mutant): readonly Edit[] =>
   mutant.without === undefined ? [mutant] : [mutant, mutant.without];
 
-/** The text of a production file with the mutant's edits of it. Throws unless each `from` occurs exactly once. */
+/**
+ * Applies a mutant's edits to `text`, the source of the production file `file`. Throws unless each text to replace
+ * occurs exactly once.
+ */
 export function applyMutant(mutant: Mutant, file: string, text: string): string {
   let changed = text;
   for (const { from, to } of editsOf(mutant).filter((edit) => edit.file === file)) {

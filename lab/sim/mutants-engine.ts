@@ -1,4 +1,7 @@
-/** Bugs in the log on an external engine. Only histories with such a log find them. */
+/**
+ * Deliberate bugs in the code that keeps the log on an external engine, such as etcd. Only simulated runs with such an
+ * engine can find them.
+ */
 import type { MutantTable } from "./mutant.ts";
 
 export const engineMutants: MutantTable = {
@@ -20,7 +23,8 @@ export const engineMutants: MutantTable = {
     from: "this.#leases.limit(this.#durable, now);",
     to: "this.#durable;",
   },
-  // The opposite mistake breaks no promise: a leader that takes such a write for a failure only steps down.
+  // There is no mutant for the opposite mistake, because it violates no guarantee: a leader that treats an unanswered
+  // write as failed merely steps down.
   "unknown-write-taken-for-a-success": {
     rule: "a write without an answer may not have happened",
     file: "replication/external/record-writer.ts",

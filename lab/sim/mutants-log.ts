@@ -1,4 +1,7 @@
-/** Bugs in the write-ahead log, at starts, in compaction and in copying a state. */
+/**
+ * Deliberate bugs in the write-ahead log, in a replica's startup, in log compaction, and in copying state between
+ * replicas. The simulator must detect each of them.
+ */
 import type { MutantTable } from "./mutant.ts";
 
 export const logMutants: MutantTable = {

@@ -1,4 +1,7 @@
-/** Bugs in the kernel of the market, and in what clients are promised of their orders. */
+/**
+ * Deliberate bugs in the market's core, such as overselling, wrong state hashes and broken idempotency. The simulator
+ * must detect each of them.
+ */
 import { assertions, type MutantTable } from "./mutant.ts";
 
 export const marketMutants: MutantTable = {

@@ -1,4 +1,7 @@
-/** Bugs in Raft: elections, replication, what counts as committed, and how a replica that lost its disk comes back. */
+/**
+ * Deliberate bugs in Raft: in elections, replication, commitment, and the recovery of a replica that lost its disk. The
+ * simulator must detect each of them.
+ */
 import type { MutantTable } from "./mutant.ts";
 
 export const raftMutants: MutantTable = {

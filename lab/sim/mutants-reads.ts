@@ -1,4 +1,4 @@
-/** Bugs in leases, the cache and the change feed. */
+/** Deliberate bugs in leases, the front-ends' cache and the change feed. The simulator must detect each of them. */
 import type { MutantTable } from "./mutant.ts";
 
 export const readMutants: MutantTable = {

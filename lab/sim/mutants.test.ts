@@ -5,7 +5,7 @@ import { applyMutant } from "./mutant.ts";
 import { changedTexts } from "./mutant-hunt.test-support.ts";
 import { mutantNamed, mutants } from "./mutants.ts";
 
-test("there are many mutants, with different names and changes", () => {
+test("there are at least 36 mutants (deliberate bugs), and no two have the same name or the same source edit", () => {
   assert.ok(mutants.length >= 36);
   assert.equal(new Set(mutants.map(({ name }) => name)).size, mutants.length);
   const changes = mutants.map(({ file, from, to, without }) => JSON.stringify([file, from, to, without]));
@@ -19,7 +19,7 @@ for (const mutant of mutants) {
   });
 }
 
-test("a mutant whose text is missing, ambiguous or unknown is an error", () => {
+test("applying a mutant throws if its text is missing from the file or occurs twice, and so does looking up an unknown mutant", () => {
   const mutant = { name: "one", rule: "", file: "a.ts", from: "a", to: "b" };
   assert.equal(applyMutant(mutant, "a.ts", "-a-"), "-b-");
   assert.equal(applyMutant(mutant, "other.ts", "-a-"), "-a-");

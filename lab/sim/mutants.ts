@@ -1,7 +1,7 @@
 /**
- * Deliberate bugs that test the simulator itself. Each mutant breaks one rule by changing one place in one production
- * file as it is loaded (hooks.ts). Simulated histories must then break a promise. Production code does not know about
- * this.
+ * Deliberate bugs (mutants) that test the simulator itself. Each mutant changes one place in one production file as it
+ * is loaded (hooks.ts), so that the code breaks one rule. Some simulated run must then detect a violated guarantee. The
+ * source files on disk stay unchanged.
  */
 import { assert } from "../../src/lib/assert.ts";
 import { loadParts } from "../feature-parts.ts";
@@ -28,7 +28,10 @@ export function mutantNamed(name: string): Mutant {
   return mutant;
 }
 
-/** Returns the function that gives the text to load for a production file. */
+/**
+ * Returns a function that inserts the named mutant into a production file's source text. Files that the mutant does not
+ * edit stay unchanged.
+ */
 export function mutatorFor(name: string): (file: string, text: string) => string {
   const mutant = mutantNamed(name);
   return (file, text) => applyMutant(mutant, file, text);

@@ -17,7 +17,7 @@ export interface RunOptions {
   readonly workers?: number;
   /** The wall-clock time limit: a worker that takes longer for one history is killed. */
   readonly limitMs?: number;
-  /** Called as histories end; return true to start no more. */
+  /** Called with the result of each simulated run. If it returns true, no further runs are started. */
   readonly answered: (answer: TaskResult) => boolean;
 }
 
@@ -26,7 +26,8 @@ class Worker {
   #waiting: PromiseWithResolvers<TaskResult> | undefined;
 
   constructor(mutant: string | undefined) {
-    // The hooks change the modules' texts, which would evict the unchanged ones from a shared compile cache.
+    // Give the workers their own compile cache. The hooks rewrite the modules' source, which would evict the unchanged
+    // modules from a shared cache.
     const cache = getCompileCacheDir();
     this.#child = fork(workerFile, [], {
       execArgv: ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=64", "--import", hooks],
@@ -60,7 +61,7 @@ class Worker {
   }
 }
 
-/** Rejects if a worker process ends, which no history should cause. */
+/** Runs the tasks in a pool of worker processes. Rejects if a worker exits, which no simulated run should cause. */
 export async function runTasks({
   tasks,
   mutant,

@@ -6,7 +6,7 @@ import { posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { moduleUrl } from "../../src/lib/module-url.ts";
 
-/** Folders with simulated code: the product, and the published protocol. */
+/** The folders whose code runs inside the simulator: Bazaar's own source, and the published protocol. */
 const sources = ["../../src/", "../course/"].map((folder) => fileURLToPath(new URL(folder, import.meta.url)));
 const replacementUrl = (name: string): string => moduleUrl(`./modules/${name}`, import.meta.url).href;
 
@@ -29,7 +29,9 @@ export const deterministicModules: ReadonlySet<string> = new Set([
   "node:zlib",
 ]);
 
-/** Code that would bypass the simulation. */
+/**
+ * Matches uses of randomness and time that the simulator does not replace, and that would make a run non-deterministic.
+ */
 const bypassPattern = /\bMath\.random\(|\bAbortSignal\.timeout\(|\bhrtime\b/;
 
 /** Production files that are replaced as a whole. */
@@ -56,7 +58,7 @@ const globals = [
   "Date",
 ] as const;
 
-/** The path of a production source file within its folder; `undefined` for any other module. */
+/** Returns a module's path relative to src/ or lab/course/, or `undefined` if the module is in neither folder. */
 export function productionPathOf(url: string | undefined): string | undefined {
   if (url === undefined || !url.startsWith("file:")) return undefined;
   const path = fileURLToPath(url);
@@ -81,7 +83,10 @@ function withStaticImports(file: string, text: string): string {
   return imports.join("") + body;
 }
 
-/** Gives a production file the simulated clock. The import goes on the first line, so that line numbers do not change. */
+/**
+ * Rewrites a production file's source to import the simulated timers and clocks in place of the globals. The import
+ * goes on the first line, so that line numbers do not change.
+ */
 export function withSimulatedClock(file: string, text: string): string {
   if (bypassPattern.test(text))
     throw new Error(`${file} uses ${bypassPattern.exec(text)?.[0]}, which the simulator does not replace`);

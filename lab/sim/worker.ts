@@ -1,6 +1,7 @@
 /**
- * Runs histories one after another, as runner.ts requests. It is a process of its own, started with hooks.ts, because
- * modules that were loaded for the simulation cannot be used otherwise.
+ * The worker process of the simulator. It performs one simulated run after another, as runner.ts requests. It must be a
+ * separate process, because hooks.ts rewrites the production modules that it loads, which makes them unusable outside
+ * the simulation.
  */
 import { CourseHistory, ViolationFound } from "./course/history.ts";
 import { MarketHistory } from "./market/history.ts";
@@ -38,6 +39,6 @@ process.memoryUsage.rss = () => 0;
 process.on("message", (task: Task) => {
   void runTask(task).then((result) => process.send?.(result));
 });
-// A history that was ended leaves pending promises. A running history handles its own rejections.
+// Ignore rejections of promises that a finished run left pending. A run in progress has its own handler for rejections.
 process.on("unhandledRejection", () => {});
 process.on("disconnect", () => process.exit());

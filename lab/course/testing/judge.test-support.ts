@@ -1,4 +1,7 @@
-/** Runs the checkers on a scenario's recorded history, and verifies which operations are sufficient for a violation. */
+/**
+ * Assertions that run the history checkers on a test's recorded history. For a rejected history, they also verify which
+ * operations cause the violation.
+ */
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import type { Operation, Recording } from "../../check/history.ts";
@@ -14,14 +17,15 @@ export async function assertAccepted(client: RecordingClient): Promise<void> {
 }
 
 /**
- * Asserts that the history is rejected, and that exactly these operations are needed for that ("order buy 4 by 1" is
- * an order of client 1), in order of their starts. With PICTURES set, it prints the diagrams of
- * docs/course/published-protocol.md.
+ * Asserts that the checkers reject the history, and that the smallest rejected sub-history consists of exactly the
+ * `needed` operations, ordered by start time. "order buy 4 by 1" means that client 1 bought four units. If the
+ * environment variable PICTURES is set, it prints the diagrams of docs/course/published-protocol.md.
  */
 export async function assertRejected(client: RecordingClient, ...needed: readonly string[]): Promise<void> {
   const result = await verifyHistory(Readable.from([client.text]));
   assert.equal(result.kind, "illegal", formatVerdict(result));
-  // Otherwise an order could be replaced by a different initial stock, but the diagram should show the order.
+  // Keep the initial stock unchanged. Otherwise the minimizer could replace an order by a lower initial stock, and the
+  // diagram would not show the order.
   const isAsBegun = ({ header: { initial } }: Recording): boolean =>
     initial === undefined || JSON.stringify(initial) === JSON.stringify(client.header.initial);
   const isIllegal = (one: Recording): boolean => checkLinearizable(one).kind === "illegal";

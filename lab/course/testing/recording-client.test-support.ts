@@ -4,7 +4,7 @@ import type { OrderRequest } from "../messages.ts";
 import type { Answer } from "../rendering.ts";
 import type { CourseWorld } from "./world.test-support.ts";
 
-/** A scenario counts events instead of time; in the history they are one microsecond apart. */
+/** The tests have no clock, so the history's timestamps are made up: consecutive events are one microsecond apart. */
 const nanosecondsPerEvent = 1_000;
 
 interface ItemData {
@@ -26,7 +26,10 @@ interface Body<Data> {
   readonly error?: { readonly reason: string; readonly available?: number };
 }
 
-/** Records no positions, because the protocol has none. */
+/**
+ * A client that records each request and its answer. It records no log positions, because the published protocol has
+ * none.
+ */
 export class RecordingClient {
   readonly #world: CourseWorld;
   readonly header: HistoryHeader;

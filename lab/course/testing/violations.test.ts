@@ -67,7 +67,7 @@ test("a restarted follower copies the orders that it missed", async () => {
   await assertAccepted(client);
 });
 
-test("the leader notifies one follower after the other, and answers after both have answered", async () => {
+test("the leader sends an order to one follower after the other, and answers the client only after both have acknowledged it", async () => {
   const { world, client } = await begin();
   const answerOf = (to: string) => world.hold({ leg: "answers", from: "order-3", to, kind: "record" });
   const [first, second] = [answerOf("order-2"), answerOf("order-1")];
@@ -89,7 +89,7 @@ test("the leader notifies one follower after the other, and answers after both h
 });
 
 for (const leg of ["asks", "answers"] as const) {
-  test(`a replica that catches up gets a concurrent order once (while the last peer ${leg === "asks" ? "is asked" : "answers"})`, async () => {
+  test(`an order placed while a replica catches up is stored by that replica exactly once (placed while the last peer ${leg === "asks" ? "is asked" : "answers"})`, async () => {
     const { world, client } = await begin();
     world.kill("order-1");
     await client.order(1, buy(1));
@@ -107,7 +107,7 @@ for (const leg of ["asks", "answers"] as const) {
   });
 }
 
-test("a leader that restarts unnoticed still replicates, and still helps a replica to catch up", async () => {
+test("a leader that restarts without the front-end noticing still replicates new orders, and serves old ones to a replica that catches up", async () => {
   const { world, client } = await begin();
   for (const follower of ["order-1", "order-2"]) world.kill(follower);
   await client.order(1, buy(1));
@@ -150,7 +150,7 @@ test("1b. a lost order's number is reused, so a query for it shows another clien
   await assertRejected(client, "order buy 4 by 1", "query #0 by 1");
 });
 
-test("1c. crashes alone hide an order, if a leader returns with another order under the same number", async () => {
+test("1c. without any lost message, crashes make a query show the wrong order, if an old leader returns with another order under the same number", async () => {
   const { world, client } = await begin();
   const unsent = world.hold({ leg: "asks", from: "order-3", to: "order-2", kind: "record" });
   const resent = world.hold({ leg: "asks", from: "frontend", to: "order-2", kind: "trade" });
@@ -167,7 +167,7 @@ test("1c. crashes alone hide an order, if a leader returns with another order un
   assert.equal(client.operations.at(-1)?.quantity, 4);
 });
 
-test("2. an order is carried out twice, if its leader dies after doing it and the front-end asks the next", async () => {
+test("2. an order is carried out twice, if the leader dies before its reply arrives and the front-end resends the order to the next leader", async () => {
   const { world, client } = await begin();
   const dead = world.when({ leg: "answers", from: "frontend", to: "order-3", kind: "trade" }, () => {
     world.kill("order-3");
@@ -237,7 +237,8 @@ test("5b. a read is stale after a confirmed order, if an invalidation overtakes 
   await slow.reached;
   assert.equal(await client.order(2, buy(4)), 0);
   slow.release();
-  // This answer is correct, because the read began before the order. But it is cached.
+  // The old stock is a correct answer here, because the read began before the order. The fault is that the front-end
+  // then caches it.
   assert.equal(await early, 10);
   assert.equal(await client.read(1, name), 10);
   await assertRejected(client, "order buy 4 by 2", "read by 1");

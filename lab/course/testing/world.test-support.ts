@@ -21,10 +21,13 @@ import {
 } from "../messages.ts";
 import { OrderReplica } from "../order.ts";
 
-/** `asks`: the request is on its way; `answers`: it was carried out, and the reply is on its way. */
+/**
+ * Identifies a message. Its `leg` is "asks" for a request on its way to the receiver, and "answers" for the reply on
+ * its way back.
+ */
 export interface Message {
   readonly leg: "asks" | "answers";
-  /** The process that sent the request, on both legs. */
+  /** The process that sent the request, even if this message is the reply. */
   readonly from: string;
   readonly to: string;
   readonly kind: Request["kind"];
@@ -53,7 +56,7 @@ class Incarnation {
     this.ended.catch(() => undefined);
   }
 
-  /** Rejects when the process ends, like connections to it. */
+  /** Rejects when the process ends. Callers use it to simulate a broken connection. */
   get ended(): Promise<never> {
     return this.#end.promise;
   }
@@ -67,7 +70,7 @@ class Incarnation {
 export class CourseWorld {
   readonly #rules: CourseRules;
   readonly #incarnations = new Map<string, Incarnation>();
-  /** Files by process; they survive the process. */
+  /** Each process's files, keyed by the process's name. They survive a kill of the process. */
   readonly #disks = new Map<string, Map<string, string>>();
   /** Messages for paused processes, in order of arrival. */
   readonly #paused = new Map<string, (() => void)[]>();
@@ -95,7 +98,7 @@ export class CourseWorld {
     this.#fates.push({ message, decide: () => "lost" });
   }
 
-  /** Call `happens` when the next matching message is in flight. Resolves afterwards. */
+  /** Calls `happens` while the next matching message is in flight. The returned promise resolves after that call. */
   when(message: Message, happens: () => void): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const decide = (): Fate => {
@@ -123,18 +126,21 @@ export class CourseWorld {
     this.#incarnation(name).end();
   }
 
-  /** Pause like SIGSTOP: messages wait. Senders give up at once, except for trades, which do not time out here. */
+  /**
+   * Pauses a process like SIGSTOP: messages to it are queued. Their senders time out immediately, except senders of
+   * trades, which wait for the answer.
+   */
   pause(name: string): void {
     this.#paused.set(name, []);
   }
 
-  /** Handle the waiting messages one after another. */
+  /** Resumes a paused process, and delivers its queued messages one after another. */
   async resume(name: string): Promise<void> {
     const inbox = this.#paused.get(name) ?? [];
     this.#paused.delete(name);
     for (const arrive of inbox) {
       arrive();
-      // One turn of the event loop, so that all consequences happen first.
+      // Wait one turn of the event loop, so that this message has had all its effects before the next is delivered.
       await setImmediate();
     }
   }
@@ -161,7 +167,7 @@ export class CourseWorld {
     return present(item, name).quantity;
   }
 
-  /** Verify that every message that the test specified was sent. */
+  /** Asserts that every message that the test wanted to lose, delay or intercept was really sent. */
   end(): void {
     const waiting = this.#fates.map(({ message }) => message);
     assert(waiting.length === 0, () => `these messages were never sent: ${JSON.stringify(waiting)}`);

@@ -1,6 +1,7 @@
 /**
- * Simulated buyers with tokens. Each holds the same few items again and again, and so reaches the limits. They also ask
- * for each other's holds and orders. Their changes are part of the history, like those of all other clients.
+ * Simulated buyers who authenticate with tokens. Each buyer holds the same few items again and again, and so reaches
+ * the per-buyer limits on held units and holding time. Buyers also try to access each other's holds and orders. Their
+ * writes are recorded in the history, like those of all other clients.
  */
 import type { Operation } from "../../check/history.ts";
 import type { Clients, Sender } from "../../sim/market/clients.ts";
@@ -12,14 +13,19 @@ import type { Callers } from "./callers.ts";
 import type { Operator } from "./operator.ts";
 import type { AccessSituation } from "./situations.ts";
 
-/** A search by customer finds both spellings of Ann, but they are different buyers. */
+/**
+ * Two names differ only in case. A search by customer finds both, but the market must treat them as different buyers.
+ */
 const names = ["ann@example.com", "Ann@example.com", "bob"] as const;
 const tabsPerBuyer = 2;
 const holdDurations = [1, 2, 3, 8] as const;
-/** The quantities of a hold's lines. Each hold alone is within the limit of units. */
+/** Each array gives the quantities of one hold's lines. No single hold exceeds the limit of units per buyer. */
 const baskets = [[1], [2], [3], [1, 1], [1, 2]] as const;
 const foreignAccessEveryMs = 400;
-/** Buyers try to access the newest holds, which are likely to be active. */
+/**
+ * A buyer who tries to access another buyer's hold or order picks among this many of the newest, because new holds are
+ * likely to be active.
+ */
 const recentHolds = 5;
 const firstClient = 3_000_000;
 
@@ -45,7 +51,9 @@ export class Buyers {
     this.#clients.repeat(foreignAccessEveryMs, () => this.#pry());
   }
 
-  /** Queries the final state of every hold as the shop, and retries until each query is answered. */
+  /**
+   * Reads the final state of every buyer's hold with the shop's API key, and retries each read until it is answered.
+   */
   async queryAll(): Promise<void> {
     const clients = this.#clients;
     await Promise.all(
@@ -94,7 +102,10 @@ export class Buyers {
     this.#reached("a buyer's hold was confirmed");
   }
 
-  /** All buyers send the same idempotency keys as the shop. Only the history tells them apart, by a prefix. */
+  /**
+   * Sends a write with the buyer's token until it is answered. On purpose, all buyers send the same idempotency keys as
+   * the shop (`key-1`, `key-2`, ...). The history tells them apart by prefixing each key with the buyer's name.
+   */
   #write(client: number, buyer: string, write: Write): Promise<Operation | undefined> {
     const { schedule, ports } = this.#clients;
     const number = (this.#lastKeys.get(buyer) ?? 0) + 1;
@@ -107,11 +118,12 @@ export class Buyers {
       withToken(port, { ...request, headers: { ...request.headers, "idempotency-key": key } }, timeoutMs);
     const own: Write = {
       ...write,
-      // The market shortens a hold to the time that the buyer has left, so the history claims a duration of only one
-      // second.
+      // The market may shorten a hold to the holding time that the buyer has left. So the history records that the hold
+      // lasts at least one second, instead of the requested duration.
       asked: { ...write.asked, ...(write.asked.expiresIn !== undefined && { expiresIn: 1 }) },
       request: { ...write.request, sender },
-      // A buyer may not make the remaining calls in this list.
+      // `others` lists different requests that may be sent with the same idempotency key. Buyers are permitted to send
+      // only the first.
       others: write.others.slice(0, 1).map((other) => ({ ...other, sender })),
     };
     return writeUntilAnswered(
@@ -121,7 +133,10 @@ export class Buyers {
     );
   }
 
-  /** Asks for any order, or for another buyer's hold. The history lacks these requests, since they must have no effect. */
+  /**
+   * Lets a buyer try to read arbitrary orders, or to read, extend or release another buyer's hold. These requests must
+   * have no effect, so they are not recorded in the history.
+   */
   #pry(): void {
     const { schedule, ports, nextNumber } = this.#clients;
     if (this.#held.length === 0) return;

@@ -7,7 +7,7 @@ import { signToken } from "../../sim/modules/verify-token.ts";
 import type { Author, Call } from "./model-calls.ts";
 import type { AccessSituation } from "./situations.ts";
 
-/** A key of the market, or the operator's token. */
+/** An API key, or the operator's token, with the identity that it proves. */
 export interface Key {
   readonly by: Author;
   readonly secret: string;
@@ -21,7 +21,10 @@ export interface Credentials {
   readonly expiresMs?: number;
 }
 
-/** Tokens that are signed within this time are identical, so that they hit the front-ends' token caches. */
+/**
+ * Expiry times of buyers' tokens are rounded up to a multiple of this. Tokens signed at about the same time are then
+ * identical, and hit the front-ends' token caches.
+ */
 const tokenReuseMs = 2_000;
 
 interface ReplyBody {
@@ -37,7 +40,10 @@ export class Callers {
     this.#scene = scene;
   }
 
-  /** Wall clocks jump and stay wrong, so the token is dated by the clock of the front-end that gets it. */
+  /**
+   * Signs a buyer's token. Its expiry time is based on the wall clock of the front-end at `port`, because simulated
+   * clocks jump and stay wrong.
+   */
   token({ by, secret }: Key, buyer: string, port: number, lifetimeMs = 3_600_000): Credentials {
     const expiresMs = Math.ceil((this.#wallMs(port) + lifetimeMs) / tokenReuseMs) * tokenReuseMs;
     const token = signToken(by.keyId ?? 0, secret, { sub: buyer, exp: expiresMs / 1_000 });
@@ -45,20 +51,25 @@ export class Callers {
   }
 
   /**
-   * `credentials` is called for each attempt, so a retry may have another key than the first attempt. A 401 or a 429
-   * reaches the client as a 503: all three say that this attempt had no effect, and that a later one may succeed.
+   * Returns a function that sends requests with credentials. `credentials` is called for each attempt, so a retry may
+   * use another API key than the first attempt. A 401 or a 429 is passed to the client as a 503: all three say that
+   * this attempt had no effect, and that a later one may succeed.
    */
   sender(credentials: (port: number) => Credentials): Sender {
     return async (port, request, timeoutMs) => {
       const outcome = await this.#send(credentials(port), port, request, timeoutMs);
       if (outcome.kind !== "reply") return outcome;
       if (outcome.status === 401 || outcome.status === 429) return { ...outcome, status: 503 };
-      // A batch whose key was revoked while it was under way may be executed in part. The client must repeat it.
+      // If the API key is revoked during a batch, only part of the batch may be executed. Report a 504, so that the
+      // client repeats the batch.
       return outcome.body.includes('"reason":"unauthorized"') ? { ...outcome, status: 504 } : outcome;
     };
   }
 
-  /** Sends a request once. Only the models look at its answer. */
+  /**
+   * Sends a request once, without retries. Its answer is only recorded in `calls`, for the access checks at the end of
+   * the run.
+   */
   probe(credentials: Credentials, port: number, request: Request): void {
     void this.#scene.clients.request(port, { ...request, sender: this.sender(() => credentials) });
   }
@@ -68,7 +79,10 @@ export class Callers {
     return Math.floor(epochMs + schedule.now + network.machineAt(port).wallOffsetMs);
   }
 
-  /** A front-end that is still starting reports nothing. */
+  /**
+   * Whether the front-end at `port` may believe that the market needs no API keys. True also while it is starting and
+   * reports no access mode.
+   */
   #mayBeOpen(port: number): boolean {
     const { cluster } = this.#scene;
     const { access = "open" } = cluster.processAt(cluster.network.machineAt(port))?.running?.status() ?? {};

@@ -1,4 +1,4 @@
-/** Random commands about keys and access. */
+/** Generates random commands that manage API keys and access settings, for property tests. */
 import fc from "fast-check";
 import type { access } from "../../../src/features/access/feature.ts";
 import { accessKinds, scopes } from "../../../src/features/access/tables.ts";

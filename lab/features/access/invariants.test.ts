@@ -6,7 +6,10 @@ import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import { itemId, position, ticks } from "../../../src/lib/units.ts";
 import { limitProblem } from "./invariants.ts";
 
-/** Checks Ann's holds of a lamp against limits of 4 units and 3 seconds. */
+/**
+ * Builds a journal in which Ann makes these holds of a lamp, and checks it against buyer limits of 4 units and 3
+ * seconds. Returns the violation, or "".
+ */
 function problemOf(
   kind: AccessKind,
   holds: readonly (readonly [from: number, expires: number, units: number])[],

@@ -1,6 +1,7 @@
 /**
- * The limits of buyers, checked in the journal of one replica, because only the journal has the market's ticks. The check
- * counts the ticks of the holds themselves, and does not read the market's own counts.
+ * Checks that no buyer exceeded the limits on held units and holding time. The check reads one replica's journal,
+ * because only the journal records the market's ticks (its clock). It computes holding times from the holds themselves,
+ * and ignores the market's own counters.
  */
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
@@ -75,7 +76,7 @@ function secondsProblem({ holds, limits: { secondsPerItem } }: Period): string |
     for (const tick of [...ticks].sort((a, b) => a - b)) {
       const idleTicks = tick - (counted.at(-1) ?? tick) - 1;
       counted = idleTicks >= secondsPerItem ? [tick] : [...counted, tick];
-      // A hold begins in the middle of a tick, so it may span one tick more than its seconds.
+      // A hold begins in the middle of a one-second tick, so a hold of n seconds may touch n + 1 ticks.
       if (counted.length > secondsPerItem + 1)
         return `a buyer keeps an item for more than ${secondsPerItem} seconds: ${what} in the ticks ${counted.join(", ")}`;
     }

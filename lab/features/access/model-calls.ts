@@ -1,12 +1,13 @@
 /**
  * Checks the front-ends' authentication and authorisation from the clients' requests and replies. It follows
- * docs/access.md, and imports nothing of the product.
+ * docs/access.md, and imports no production code.
  *
- * No front-end accepts a key or its tokens in a request that began after the revocation was answered. Expired tokens
- * are refused, and valid credentials are never refused. A buyer reaches only their own holds and orders.
+ * No front-end may accept an API key, or tokens signed with it, in a request that began after the key's revocation was
+ * answered. Expired tokens must be refused, and valid credentials never. A buyer may access only their own holds and
+ * orders.
  */
 
-/** A caller, as the feed names it. The operator has no `keyId`. */
+/** A caller's identity, in the format of the change feed's `by` field. The operator has no `keyId`. */
 export interface Author {
   readonly key: string;
   readonly keyId?: number;
@@ -32,7 +33,7 @@ export interface Call {
   /** Absent if there was no reply. */
   readonly status?: number;
   readonly reason?: string | undefined;
-  /** Whether it was refused with a 429 for sending too many wrong credentials. */
+  /** Whether the call was refused with a 429 because its sender had sent too many wrong credentials. */
   readonly isSlowed?: boolean;
   readonly position?: number | undefined;
   readonly isReplayed?: boolean;
@@ -47,7 +48,10 @@ export function describeCall({ by, method, url, start, status, reason = "" }: Ca
   return `${method} ${url} by ${caller}, sent at ${start.toFixed(1)} ms, was answered ${status} ${reason}`.trim();
 }
 
-/** Whether the answer shows that the front-end accepted the credentials. Only a replica answers a key with `unauthorized`. */
+/**
+ * Whether the answer shows that the front-end accepted the credentials. The reason `unauthorized` counts as accepted:
+ * for a caller with an API key, it comes from a replica, so the front-end let the request pass.
+ */
 function isAccepted({ status, reason }: Call): boolean {
   return (
     status !== undefined && status !== 503 && reason !== "invalid-token" && reason !== "too-many-requests"
@@ -61,7 +65,7 @@ interface Revocation {
 
 const notRevoked: Revocation = { sent: Number.POSITIVE_INFINITY, answered: Number.POSITIVE_INFINITY };
 
-/** Returns the revocations, keyed by the key's id. */
+/** Finds when each API key's revocation was first sent and first answered. The result is keyed by the API key's id. */
 function revocationsIn(calls: readonly Call[]): ReadonlyMap<number | undefined, Revocation> {
   const revocations = new Map<number, Revocation>();
   for (const { method, url, start, end, status } of calls) {
@@ -86,7 +90,10 @@ function credentialProblem(call: Call, { sent, answered }: Revocation): string |
   return isRefused && token === "valid" && end < sent ? "valid credentials were refused" : undefined;
 }
 
-/** `owners`: the customer of each hold, by its path. */
+/**
+ * Checks that a buyer's call revealed no hold or order of another customer. `owners` maps each hold's URL path to its
+ * customer.
+ */
 function ownerProblem(call: Call, owners: ReadonlyMap<string, string | undefined>): string | undefined {
   const { by: { buyer } = {}, url, status = 0, shown = [] } = call;
   if (buyer === undefined) return undefined;

@@ -17,18 +17,18 @@ const order: Call = {
   ...{ start: 0, end: 1, status: 200, position: 5 },
 };
 
-test("a key changes the market only between its addition and its revocation", () => {
+test("the feed check accepts a change made with an active API key, and rejects one made after the key's revocation", () => {
   assert.equal(admissionProblem([added, placed, revoked]), undefined);
   assert.match(admissionProblem([added, revoked, placed]) ?? "", /a revoked key/);
 });
 
-test("anonymous changes are valid only in an open market, but holds may expire in any market", () => {
+test("the feed check accepts changes without an author only while the market needs no API keys, except for expiring holds", () => {
   const expiry = { position: 5, kind: "hold-ended", hold: { status: "expired" } };
   assert.equal(admissionProblem([access(1, "shop"), expiry, access(6, "open"), anonymous]), undefined);
   assert.match(admissionProblem([access(1, "shop"), anonymous]) ?? "", /a stranger changed a shop/);
 });
 
-test("the author of a change is its caller, or for a replay the caller of an earlier attempt", () => {
+test("the feed check requires that a change names its caller as author, or for a replayed reply the caller of an earlier attempt", () => {
   const rotated: Call = { ...order, by: { key: "web", keyId: 3 } };
   const batch: Call = { ...rotated, url: "/orders/batch", position: undefined, shown: [{ number: 0 }] };
   assert.equal(authorProblem([placed], [order, { ...rotated, isReplayed: true }, batch]), undefined);
@@ -36,7 +36,7 @@ test("the author of a change is its caller, or for a replay the caller of an ear
     assert.match(authorProblem([placed], calls) ?? "", /wrong author/);
 });
 
-test("an anonymous read is a violation while the market is known to be private", () => {
+test("the feed check rejects a successful anonymous read only if the market was certainly private during the whole read", () => {
   const change: Call = { ...order, by: local, method: "PATCH", url: "/access" };
   const changes: Call[] = [
     { ...change, start: 10, end: 20, position: 1 },

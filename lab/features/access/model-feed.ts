@@ -17,7 +17,10 @@ function needsNoAuthor({ kind, hold }: FeedChange): boolean {
   return kind === "item-restocked" || kind === "access-changed" || hold?.status === "expired";
 }
 
-/** Finds a change by a key that was not active at its position, or by an anonymous caller while the market required keys. */
+/**
+ * Finds a change that was made with an API key that was not active at that time, or by an anonymous caller while the
+ * market required API keys.
+ */
 export function admissionProblem(feed: readonly FeedChange[]): string | undefined {
   const activeKeys = new Set<number>();
   let access = "open";
@@ -37,10 +40,13 @@ export function admissionProblem(feed: readonly FeedChange[]): string | undefine
 const isSameAuthor = (a: Author | undefined, b: Author | undefined): boolean =>
   a?.key === b?.key && a?.keyId === b?.keyId && a?.buyer === b?.buyer;
 
-/** Each buyer has their own idempotency keys; all other callers share one namespace. */
+/**
+ * Returns a string that is equal for all attempts of one request. It includes the buyer, because each buyer has their
+ * own idempotency keys; all other callers share one namespace.
+ */
 const requestOf = ({ by, idempotencyKey }: Call): string => `${by?.buyer ?? ""}\n${idempotencyKey}`;
 
-/** An acknowledged change that the feed attributes to somebody who did not make it. */
+/** Finds an acknowledged change that the feed attributes to somebody who did not make it. */
 export function authorProblem(feed: readonly FeedChange[], calls: readonly Call[]): string | undefined {
   const byPosition = Map.groupBy(feed, ({ position }): number | undefined => position);
   const placed = feed.filter(({ kind }) => kind === "order-placed");
@@ -53,7 +59,7 @@ export function authorProblem(feed: readonly FeedChange[], calls: readonly Call[
     const changes = isBatch
       ? call.shown?.flatMap(({ number }) => byNumber.get(number) ?? [])
       : byPosition.get(call.position);
-    // An earlier attempt may have had another key.
+    // A replayed reply or a batch may stem from an earlier attempt, which may have used another API key.
     const authors = (isBatch || call.isReplayed === true ? attempts.get(requestOf(call)) : undefined) ?? [
       call,
     ];
@@ -64,7 +70,10 @@ export function authorProblem(feed: readonly FeedChange[], calls: readonly Call[
   return undefined;
 }
 
-/** A change of the access mode. According to the operator's calls, it took effect between these times. */
+/**
+ * A change of the access mode. It took effect at some time between `sent` and `answered`, the times of the operator's
+ * request and its reply.
+ */
 interface AccessChange {
   readonly kind: string;
   readonly hideSalesFigures?: boolean;
@@ -84,8 +93,8 @@ function accessChanges(feed: readonly FeedChange[], calls: readonly Call[]): rea
 }
 
 /**
- * Finds an anonymous read that returned more than the access mode allowed at any time during the read. No such read
- * accepts stale data.
+ * Finds an anonymous read that returned data that every access mode in force during the read forbids. Assumes that no
+ * anonymous read asks for `consistency=stale`.
  */
 export function anonymousReadProblem(
   feed: readonly FeedChange[],

@@ -1,4 +1,4 @@
-/** Bugs in keys, in the kinds of access, and in what buyers may do. */
+/** Deliberate bugs in API keys, access modes and buyers' permissions. The simulator must detect each of them. */
 import type { MutantTable } from "../../sim/mutant.ts";
 
 export const mutants: MutantTable = {

@@ -1,4 +1,7 @@
-/** The simulated operator, who sets the access and its limits, rotates the shop's key, and reads the feed at the end. */
+/**
+ * The simulated operator, who sets the access mode and the buyers' limits, rotates the shop's API key, and reads the
+ * change feed at the end of the run.
+ */
 import { assert } from "../../../src/lib/assert.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { Scene } from "../../sim/market/simulated-feature.ts";
@@ -11,8 +14,8 @@ import type { AccessSituation } from "./situations.ts";
 const retryMs = 300;
 const switchEveryMs = 4_000;
 /**
- * The probability of an orderly key rotation. Otherwise the shop uses the old key until it is revoked, as if it had
- * been stolen.
+ * The probability that the shop switches to its new API key before the old one is revoked. Otherwise the shop keeps
+ * using the old key until the revocation, as a thief would.
  */
 const orderlyRotationChance = 0.4;
 const partitionFrontendChance = 0.6;
@@ -35,14 +38,17 @@ export class Operator {
     this.#scene = scene;
   }
 
-  /** Sets limits that buyers reach soon. `kind`: the access to change to, if any. */
+  /**
+   * Sets low per-buyer limits, which the simulated buyers soon reach. If `kind` is given, it also becomes the market's
+   * access mode.
+   */
   async setLimits(kind: string | undefined): Promise<void> {
     const { schedule } = this.#clients;
     const limits = { unitsPerBuyer: schedule.pick([3, 3, 5]), secondsPerItem: schedule.pick([2, 3, 5]) };
     await this.#change(jsonRequest("PATCH", "/access", { kind, ...limits }));
   }
 
-  /** Changes the kind of access again and again, and whether sales figures are hidden. */
+  /** Periodically picks a new access mode (open, shop or private), and hides or shows the sales figures. */
   switchAccess(): void {
     let changes = 0;
     const change = async (): Promise<void> => {
@@ -54,7 +60,10 @@ export class Operator {
     this.#clients.repeat(switchEveryMs, () => void change());
   }
 
-  /** Replaces the shop's key until the clients stop. `onRevoked` is called as soon as a revocation is answered. */
+  /**
+   * Rotates the shop's API key repeatedly, until the clients stop. `onRevoked` is called as soon as a revocation is
+   * answered.
+   */
   async rotateKeys(onRevoked: (key: Key) => void): Promise<void> {
     const clients = this.#clients;
     const { schedule } = clients;
@@ -85,7 +94,10 @@ export class Operator {
     }
   }
 
-  /** Sometimes keeps a front-end from learning of the next change. Clients still reach it. */
+  /**
+   * Sometimes partitions or pauses a random front-end, so that it misses the operator's next change. Clients can still
+   * send requests to it.
+   */
   #hideFrontend(): void {
     const { cluster, nemesis, reached } = this.#scene;
     const { schedule, network, frontends } = cluster;

@@ -13,7 +13,10 @@ const pausesMs = [5, 100, 400, 1_500, 3_000] as const;
 const expiringEveryMs = 5_000;
 const expiringUses = 5;
 
-/** Anonymous clients read items, and order without an idempotency key, so they give up when an answer is lost. */
+/**
+ * Starts anonymous clients that read items and place orders. They send no idempotency key, so they do not retry an
+ * order whose answer is lost.
+ */
 export function startStrangers(clients: Clients, callers: Callers): void {
   const { schedule, items, ports } = clients;
   const sender = callers.sender(() => ({ by: undefined }));
@@ -41,7 +44,10 @@ function probes(clients: Clients): readonly Request[] {
   ];
 }
 
-/** Uses a key and its tokens at every front-end, from the moment at which its revocation was answered. */
+/**
+ * Keeps trying a revoked API key, and tokens signed with it, at every front-end. Call it as soon as the revocation is
+ * answered.
+ */
 export async function useRevokedKey(clients: Clients, callers: Callers, key: Key): Promise<void> {
   for (const pauseMs of pausesMs) {
     for (const port of clients.ports)
@@ -51,7 +57,10 @@ export async function useRevokedKey(clients: Clients, callers: Callers, key: Key
   }
 }
 
-/** Uses tokens before and after they expire. `key` gives the shop's current key. */
+/**
+ * Periodically signs a short-lived buyer's token, and uses it before and after it expires. `key` returns the shop's
+ * current API key.
+ */
 export function useExpiringTokens(clients: Clients, callers: Callers, key: () => Key): void {
   const { schedule, ports, http } = clients;
   const use = async (): Promise<void> => {

@@ -21,11 +21,17 @@ interface Plan {
   /** Whether the market requires keys from the start (`up --access shop`). Otherwise the operator requires them later. */
   readonly startsClosed: boolean;
   readonly switchesAccess: boolean;
-  /** Whether the operator has `BAZAAR_TOKEN`, or uses the subcommands' token. */
+  /**
+   * Whether the operator authenticates with `BAZAAR_TOKEN`. Otherwise the operator uses the local token that `bazaar`
+   * subcommands use.
+   */
   readonly hasToken: boolean;
 }
 
-/** Draws the plan for a seed. Returns `undefined` if the market stays open and has no keys. */
+/**
+ * Derives a run's access settings from its seed. Returns `undefined` if the run uses no API keys, and its market stays
+ * open to everyone.
+ */
 function planOf(seed: number): Plan | undefined {
   const drawn = seededRandom(seed ^ accessSalt);
   if (drawn() >= accessShare) return undefined;

@@ -1,4 +1,7 @@
-/** The situations that a run of many simulated histories must cover. */
+/**
+ * Coverage goals for access control: each of these situations must occur at least once in a large set of simulated
+ * runs.
+ */
 export const situations = [
   "the kind of access was changed",
   "a key was rotated",

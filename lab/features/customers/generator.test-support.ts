@@ -1,4 +1,7 @@
-/** Random erasures of the customers that random orders and holds name. */
+/**
+ * Generates `forget-customer` commands for property tests. They erase Ann or Bob, the customers that the generated
+ * orders and holds use.
+ */
 
 import fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";

@@ -1,4 +1,7 @@
-/** Random actions of the mail-order shop. Most are possible; some ask for a unit or a cent too much. */
+/**
+ * Draws random actions of the simulated mail-order shop. Most are valid; some ask for one unit or one cent too much,
+ * and must be refused.
+ */
 import type { Schedule } from "../../sim/machines/schedule.ts";
 import {
   type Action,
@@ -30,14 +33,20 @@ const warehouseActions = [
   "exchange",
 ] as const;
 const refundTargets = [{}, {}, { of: "goods" }, { of: "shipping" }, { of: "fee" }, { line: 0 }] as const;
-/** Only the latest orders are changed, so that changes of one order race and follow each other. */
+/**
+ * Only this many of the newest orders are changed, so that several changes hit the same order, concurrently or in
+ * sequence.
+ */
 const changedOrders = 4;
 
-/** Actions to send at once. While the shelf is counted, buyers go on, but nobody carries counted goods in or out. */
+/**
+ * Draws a set of actions to send concurrently. A round that counts the stock still has purchases, but no shipments,
+ * returns or exchanges, which would move the goods being counted.
+ */
 export function drawRound(schedule: Schedule, shop: Shop): readonly Action[] {
   const isCounting = schedule.chance(0.3);
   const actions: Action[] = isCounting ? drawCounts(schedule, shop) : [];
-  // Each customer comes a few times, so that some reach their limit.
+  // Each customer orders a few times, so that some customers reach their purchase limit.
   const customer = `member-${Math.floor(shop.orders.size / 3) + schedule.between(0, 1)}`;
   actions.push({ kind: schedule.pick(["order", "hold"] as const), basket: drawBasket(schedule, customer) });
   for (const [hold, { basket }] of shop.holds)
@@ -56,8 +65,9 @@ export function drawRound(schedule: Schedule, shop: Shop): readonly Action[] {
 }
 
 /**
- * The order's customer joins the waiting list for a badge, and exchanges ordered units for the offered badge. Some
- * customers try twice, or try to use another customer's offer.
+ * Draws the next step of this scenario: the order's customer joins the waiting list for the item "Badge", gets an
+ * offer, and exchanges ordered units for the offered badge. Some customers try twice, or try to use another customer's
+ * offer.
  */
 function drawBadges(schedule: Schedule, shop: Shop, number: number, order: Order): readonly Action[] {
   const { customer } = order.basket;
@@ -183,7 +193,9 @@ function drawChange(
   }
 }
 
-/** One or two of the units, perhaps the same one twice. */
+/**
+ * Picks one or two of `units` at random, possibly the same one twice, and returns the quantity picked per order line.
+ */
 function drawUnits(schedule: Schedule, units: readonly Unit[]): readonly LineUnits[] {
   const drawn = Array.from({ length: schedule.between(1, 2) }, () => schedule.pick(units));
   return [...Map.groupBy(drawn, ({ line }) => line)].map(([line, { length }]) => ({

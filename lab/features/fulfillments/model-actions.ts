@@ -1,10 +1,13 @@
-/** What the simulated mail-order shop sells, what it asks of the market, and what it reads in the replies. */
+/** The items of the simulated mail-order shop, and the types of its actions and of the market's replies. */
 
 interface Good {
   readonly priceMinor: number;
   /** The initial units, by location. */
   readonly stock?: Readonly<Record<string, number>>;
-  /** A bundle has no stock of its own. */
+  /**
+   * Set for a bundle: the component item, and how many of its units one bundle contains. A bundle has no stock of its
+   * own.
+   */
   readonly uses?: { readonly name: GoodName; readonly units: number };
   /** The item leaves the shelf when it is sold, and is never shipped. */
   readonly isHandedOver?: true;
@@ -13,7 +16,7 @@ interface Good {
 }
 
 export const usualGoods = ["Hoodie-M", "Hoodie-L", "Twin-pack", "Voucher"] as const;
-/** Badges are sold one at a time, mostly through their waiting list. */
+/** An order line for one badge. Badges start sold out, so they are mostly sold through their waiting list. */
 export const badge = { name: "Badge", quantity: 1 } as const;
 export const goodNames = [...usualGoods, badge.name] as const;
 export type GoodName = (typeof goodNames)[number];
@@ -71,7 +74,7 @@ export interface Shipment {
   readonly location?: string;
 }
 
-/** A row of an imported table of parcels. It ships one unit of the line. */
+/** A row of an imported table of parcels. It ships one unit of line `line` of order `number`. */
 export interface ParcelRow {
   readonly number: number;
   readonly tracking: string;
@@ -125,7 +128,10 @@ interface ShownRefund {
   };
 }
 
-/** An order has a `number`, and a hold or an entry of a waiting list an `id`. */
+/**
+ * The fields of the market's replies that the model reads. An order has a `number`; a hold or a waiting-list entry has
+ * an `id`.
+ */
 export interface ReplyData {
   readonly number: number;
   readonly id: string;

@@ -1,4 +1,7 @@
-/** The model's independent money calculations, written from the manual. Its amounts are small, so their products are exact. */
+/**
+ * The model's own money calculations, written from the manual and independently of the production code. All amounts are
+ * small, so multiplying them loses no precision.
+ */
 import { type Adjustment, type Basket, goods, type Line, sum } from "./model-actions.ts";
 
 export const priceOf = ({ name, quantity }: Line): number => goods[name].priceMinor * quantity;
@@ -11,7 +14,10 @@ function sumAdjustments({ adjustments = [] }: Basket, counts: (adjustment: Adjus
 export const chargeFor = (basket: Basket): number =>
   sum(basket.lines.map(priceOf)) + sumAdjustments(basket, () => true);
 
-/** The largest remainder method: a line gets one of the cents that are left over if few enough others rank before it. */
+/**
+ * Splits `amount` among lines in proportion to `weights`, and returns the share of line `line`. Leftover cents go to
+ * the lines with the largest remainders (the largest remainder method).
+ */
 function proratedShare(amount: number, weights: readonly number[], line: number): number {
   const total = sum(weights);
   const remainders = weights.map((weight) => (amount * weight) % total);
@@ -20,7 +26,10 @@ function proratedShare(amount: number, weights: readonly number[], line: number)
   return (amount * (weights[line] ?? 0) - own) / total + (before < sum(remainders) / total ? 1 : 0);
 }
 
-/** What the buyer has paid for the given number of units of a line, rounded down. No discount may make a line free. */
+/**
+ * What the buyer paid for `units` units of an order line, including discounts and taxes, rounded down. Assumes that no
+ * discount makes a line free.
+ */
 export function paidFor(basket: Basket, line: number, units: number): number {
   const of = (kind: Adjustment["kind"], at?: number): number =>
     sumAdjustments(basket, (each) => each.kind === kind && each.line === at && each.of === undefined);

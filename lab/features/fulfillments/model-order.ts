@@ -39,7 +39,10 @@ export class Order {
     return !goods[present(this.basket.lines[line], "a line").name].isHandedOver;
   }
 
-  /** The units that were not given back: all, or only the shipped or unshipped ones. */
+  /**
+   * Returns the units that the buyer has not returned, optionally only those of one line, or only the shipped or
+   * unshipped ones.
+   */
   kept(line?: number, isShipped?: boolean): readonly Unit[] {
     return this.units.filter(
       (unit) =>
@@ -47,7 +50,10 @@ export class Order {
     );
   }
 
-  /** The first unshipped units, by default all, preferring those at `location`. Empty if the order does not have them. */
+  /**
+   * Selects the unshipped units that a shipment of `lines` takes, preferring those at `location`. Without `lines`, it
+   * selects all unshipped units. Returns none if a line has too few.
+   */
   toShip(lines?: readonly LineUnits[], location?: string): readonly Unit[] {
     const open = (line?: number) => this.kept(line, false).filter((unit) => this.ships(unit.line));
     if (lines === undefined) return open();

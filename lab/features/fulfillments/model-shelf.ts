@@ -1,6 +1,7 @@
 /**
- * The two physical shelves. Each piece of goods is an object that is booked at a location, and may be reserved for a buyer.
- * A packer takes any piece from a shelf, so what lies on each shelf is counted separately.
+ * Models the physical stock at the shop's two locations. Each piece of goods is an object that is booked at a location,
+ * and may be reserved for a buyer. A packer may take a piece from another shelf than the one where it is booked, so the
+ * pieces that really lie on each shelf are counted separately.
  */
 import { present } from "../../../src/lib/assert.ts";
 import { type GoodName, goodNames, goods, type Line, type ShownLine, sum } from "./model-actions.ts";
@@ -42,7 +43,10 @@ export class Shelf {
     this.#onHand.set(`${name} ${location}`, this.onHand(name, location) + units);
   }
 
-  /** In this and the following methods, `shelf` defaults to the location at which each piece is booked. */
+  /**
+   * Puts pieces on the shelf at location `shelf`. Here, and in `remove` and `lacking`, `shelf` defaults to the location
+   * at which each piece is booked.
+   */
   put(pieces: readonly Piece[], shelf?: string): void {
     for (const piece of pieces) {
       this.#pieces.add(piece);
@@ -55,7 +59,10 @@ export class Shelf {
       if (this.#pieces.delete(piece)) this.#add(piece.name, shelf ?? piece.location, -1);
   }
 
-  /** The first piece of which the shelf has too few. */
+  /**
+   * Returns the first of `pieces` whose item is short on the shelf, or `undefined` if the shelf has enough of every
+   * item.
+   */
   lacking(pieces: readonly Piece[], shelf?: string): Piece | undefined {
     return pieces.find(
       ({ name, location }) =>
@@ -65,8 +72,9 @@ export class Shelf {
   }
 
   /**
-   * A piece taken from an empty shelf really came from the other shelf. This rebooks free pieces to the shelf that has
-   * spare pieces.
+   * Corrects the books after shipments. If a shelf's count is negative, the missing pieces really came from the other
+   * shelf. If a location has more pieces booked than it has on its shelf, free pieces are rebooked to the other
+   * location.
    */
   rebook(): void {
     for (const name of goodNames)
@@ -87,7 +95,7 @@ export class Shelf {
     else this.put(Array.from({ length: missing }, () => ({ name, location, state: "free" })));
   }
 
-  /** Whether the free pieces and the `returned` ones suffice for the lines. */
+  /** Whether the free pieces, plus the `returned` pieces, are enough to sell these order lines. */
   covers(lines: readonly Line[], returned: readonly Piece[] = []): boolean {
     return [...Map.groupBy(lines, (line) => contentsOf(line.name).name)].every(
       ([name, same]) =>
@@ -96,7 +104,10 @@ export class Shelf {
     );
   }
 
-  /** Holds free pieces at the locations that the market has chosen. Returns the pieces of each unit of the line. */
+  /**
+   * Marks free pieces as held for an order line, at the locations that the market's reply names. Returns the pieces,
+   * grouped by unit of the line.
+   */
   pick(line: ShownLine): readonly (readonly Piece[])[] {
     const { name, units } = contentsOf(line.name);
     const { from = [{ location: "default", quantity: line.quantity * units }] } = line.uses?.[0] ?? line;

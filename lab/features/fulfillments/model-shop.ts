@@ -1,6 +1,7 @@
 /**
- * A mail-order shop with a physical shelf and a cash balance. It follows the market's answers in the order of the log.
- * The market must accept exactly what is possible in the shop, and show what the shop has. Violations are thrown.
+ * A reference model of a mail-order shop, with physical shelves and a cash balance. It applies the market's answers in
+ * log order. The market must accept exactly the actions that are possible in this model, and must report the same stock
+ * and money. The model throws an error on any difference.
  */
 import { isDeepStrictEqual } from "node:util";
 import { assert, present } from "../../../src/lib/assert.ts";
@@ -22,7 +23,10 @@ import { Order, type Unit } from "./model-order.ts";
 import { contentsOf, otherLocation, type Piece, Shelf } from "./model-shelf.ts";
 import { nameOfTax } from "./model-till.ts";
 
-/** What an action does once the market has accepted it. It is `undefined` if the market must refuse the action. */
+/**
+ * A function that updates the model with an action that the market has accepted. `undefined` means that the market must
+ * refuse the action.
+ */
 type Effect = ((shown: ReplyData) => void) | undefined;
 
 export interface ShownStock {
@@ -63,9 +67,12 @@ const piecesOf = (units: readonly Unit[]): readonly Piece[] => units.flatMap(({ 
 export class Shop {
   readonly shelf = new Shelf();
   readonly orders = new Map<number, Order>();
-  /** The orders that unpaid holds will become, keyed by the holds' ids. */
+  /** For each unpaid hold, the order that it will become. Keyed by the hold's id. */
   readonly holds = new Map<string, Order>();
-  /** The customers who wait for a badge, oldest first, and the offers. Both are keyed by the entries' ids. */
+  /**
+   * The customers on the waiting list for a badge, oldest first. This map and `offers` are keyed by the id of the
+   * waiting-list entry.
+   */
   readonly waiting = new Map<string, string>();
   readonly offers = new Map<string, { readonly customer: string; readonly piece: Piece }>();
   readonly imported: ParcelRow[] = [];
@@ -77,7 +84,8 @@ export class Shop {
   follow(action: Action, answer: ReplyData | string): void {
     const effect = "number" in action ? this.#change(action) : this.#effect(action);
     if (typeof answer === "string") {
-      // The market's maximums differ between histories, and other checkers judge them.
+      // The model does not know the market's maximum quantities, which vary between runs. Other checkers verify that
+      // kind of refusal.
       const isRight = effect === undefined || answer === "max-quantity-exceeded";
       assert(isRight, () => `refused as ${answer}, though possible: ${JSON.stringify(action)}`);
       return;
@@ -93,7 +101,11 @@ export class Shop {
     return this.#import(row) !== undefined;
   }
 
-  /** Each row ships once, however often it is sent. An interrupted attempt may have shipped the new ones already. */
+  /**
+   * Checks the summary of a parcel import, and applies the new rows to the model. Each row must ship once, however
+   * often it is sent. A new row may be reported as unchanged, because an interrupted attempt may have shipped it
+   * already.
+   */
   followImport(rows: readonly ParcelRow[], { shipped, unchanged, problems }: ImportSummary): void {
     const added = rows.filter((row) => !this.imported.includes(row));
     compare("the imported parcels and their problems", [shipped + unchanged, problems], [rows.length, []]);
@@ -136,7 +148,8 @@ export class Shop {
     const count = (state?: Piece["state"]): number => this.shelf.find(name, location, state).length;
     const what = `the shelf of ${name} at ${location ?? "all locations"}`;
     const lying = this.shelf.onHand(name, location);
-    // The model keeps pieces booked where they were sold. The API counts them on the shelf that has them.
+    // The model keeps a piece booked at the location where it was sold, but the API counts it on the shelf where it
+    // lies. If those differ, only the free units and the totals can be compared.
     if (location !== undefined && lying !== count())
       return compare(what, [quantity, quantity + held + committed, onHand], [count("free"), lying, lying]);
     compare(
@@ -160,7 +173,10 @@ export class Shop {
     );
   }
 
-  /** The report of all days includes the other shoppers. They pay and get back list prices, so their cash is their revenue. */
+  /**
+   * Compares the sales report's cash and taxes with the model. The report also includes the other simulated shoppers.
+   * They pay and are refunded list prices, so their cash equals their revenue, and can be subtracted.
+   */
   checkReport({ netMinor, revenueMinor, taxes }: ReportTotal): void {
     const orders = [...this.orders.values()];
     const ofOthers = revenueMinor - sum(orders.map((order) => order.revenueMinor));
@@ -232,7 +248,10 @@ export class Shop {
     }
   }
 
-  /** A limit counts the pieces in the customer's holds and orders, whether they were bought singly or in bundles. */
+  /**
+   * Whether the customer stays within each item's purchase limit after buying this basket. The limit counts the pieces
+   * in the customer's holds and orders, whether they were bought singly or in bundles.
+   */
   #isWithinLimits({ customer, lines }: Basket, returned: readonly Unit[] = []): boolean {
     const owned = [...this.orders.values(), ...this.holds.values()]
       .filter(({ basket }) => basket.customer === customer)

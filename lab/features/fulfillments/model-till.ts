@@ -1,6 +1,6 @@
 /**
- * The money that the shop has of one order, with each tax in it. The till follows the manual in fractions of cents, and
- * leaves the rounding to the market: it books the taxes that the market shows, if they are close enough to its own.
+ * Models the money that the shop still has from one order, and the taxes included in it. The model follows the manual's
+ * formulas without rounding to cents. It accepts the market's rounded taxes if they are within a few cents of its own.
  */
 import { assert, present } from "../../../src/lib/assert.ts";
 import {
@@ -13,7 +13,7 @@ import {
 } from "./model-actions.ts";
 import { chargeFor, paidFor, priceOf } from "./model-cash.ts";
 
-/** An amount for each line, then for the shipping, then for the fees. */
+/** Amounts of money, one for each order line, followed by one for shipping and one for fees. */
 type Parts = readonly number[];
 
 interface Refund {
@@ -42,7 +42,7 @@ export class Till {
   readonly #taxes: readonly Adjustment[];
   readonly #paid: Parts;
   #left: Parts;
-  /** What is due for returns whose refunds were reversed. */
+  /** What the shop still owes the buyer for returned goods, because the refunds for those returns were reversed. */
   #owed: Parts;
 
   constructor(basket: Basket) {
@@ -68,7 +68,10 @@ export class Till {
     return chargeFor(this.#basket) - total(this.#standing);
   }
 
-  /** Each tax of the order. Only the refunds that `check` has seen count. */
+  /**
+   * The collected and refunded amount of each of the order's taxes. A refund is included only after `check` has read
+   * its taxes from the market's reply.
+   */
   get taxes(): readonly {
     readonly name: string;
     readonly collectedMinor: number;
@@ -143,7 +146,10 @@ export class Till {
     return plus(before, this.#left, -1);
   }
 
-  /** Each part has a fixed rate of each tax. */
+  /**
+   * Computes how much of the tax `name` is contained in the amounts `parts`. Each line, the shipping and the fees have
+   * a fixed rate of each tax.
+   */
   #taxIn(parts: Parts, name: string): number {
     const { lines, adjustments = [] } = this.#basket;
     const discounted = lines.map(

@@ -1,4 +1,7 @@
-/** Bugs that make the market differ from the shop's shelf, its cash balance, or its records of parcels and customers. */
+/**
+ * Deliberate bugs that make the market disagree with the mail-order shop's model about stock, cash, parcels or
+ * customers. The simulator must detect each of them.
+ */
 import type { MutantTable } from "../../sim/mutant.ts";
 
 const shelfMutants: MutantTable = {

@@ -5,7 +5,7 @@ import type { Request } from "../../sim/modules/http.ts";
 import { type Action, badge, type ParcelRow } from "./model-actions.ts";
 import { chargeFor } from "./model-cash.ts";
 
-/** Far longer than a buyer takes to pay. */
+/** The lifetime of holds and waiting-list offers, in seconds. It is far longer than a simulated buyer takes to pay. */
 const expiresIn = 1_800;
 
 export function importOf(rows: readonly ParcelRow[]): Request {

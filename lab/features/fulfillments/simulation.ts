@@ -1,7 +1,7 @@
 /**
- * Some histories have a mail-order shop, whose clients pay, ship, count, return, refund and exchange. They work in rounds.
- * The requests of a round race, and are repeated until they are answered. Then the model (model-shop.ts) follows the
- * answers in the order of the log, so that the next round knows what lies on the shelf.
+ * Some simulated runs include a mail-order shop, whose clients pay, ship, count stock, return, refund and exchange.
+ * They work in rounds. The requests of a round are sent concurrently, and are repeated until they are answered. Then
+ * the model (model-shop.ts) applies the answers in log order, so that the next round knows the current stock.
  */
 import { assert } from "../../../src/lib/assert.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
@@ -22,7 +22,10 @@ import { type Action, goodNames, goods, type ReplyData } from "./model-actions.t
 import { type ReportTotal, Shop } from "./model-shop.ts";
 import { importOf, requestOf } from "./requests.ts";
 
-/** The coverage situations, keyed by the kind of an accepted action or by the reason of a refusal. */
+/**
+ * The situations that simulated runs must reach. Each is keyed by the kind of the accepted action, or the refusal
+ * reason, that shows that it was reached.
+ */
 const situations: Readonly<Record<string, string>> = {
   pay: "a hold was paid with its grand total",
   count: "a shelf was counted",
@@ -46,8 +49,9 @@ const offerExchanged = "units were exchanged for an offer";
 const importRepeated = "a parcel was imported again";
 
 /**
- * The share of histories with a mail-order shop, among those without other special goods or keys. Histories with sale
- * dates are excluded, because their clocks may be off by more than a report's period.
+ * The share of runs that have a mail-order shop, among the runs without linked items, scarce goods, API keys or sale
+ * dates. Runs with sale dates are excluded because their clocks may be off by more than the period that the sales
+ * report covers.
  */
 const shippingShare = 0.35;
 const shippingSalt = 0x73_686987;
@@ -81,7 +85,10 @@ export const simulation: Simulation = {
 const client = 6_000_000;
 const pauseMs = 600;
 const retryMs = 300;
-/** A round waits for its slowest request, so the first attempts are given up early. */
+/**
+ * The timeout of attempt n is n times this. Early attempts time out quickly because a round waits for its slowest
+ * request.
+ */
 const timeoutStepMs = 500;
 const repeatChance = 0.1;
 const importChance = 0.3;
@@ -147,7 +154,7 @@ class MailOrder implements Participant {
   async #act(action: Action): Promise<{ action: Action; answer: ReplyData | string; position: number }> {
     const { clients } = this.#scene;
     const [request, key, start] = [requestOf(clients, action), clients.newKey(), clients.http.nowNs];
-    // The request is repeated as if the first answer were lost.
+    // Sometimes send the request twice, as if the first answer had been lost.
     if (clients.schedule.chance(repeatChance)) await this.#ask(request, key);
     const reply = await this.#ask(request, key);
     const { status, body } = reply;
@@ -158,7 +165,8 @@ class MailOrder implements Participant {
     const position = positionOf(reply);
     if (status !== 200) return { action, answer: JSON.parse(body).error.reason, position };
     const answer: ReplyData = JSON.parse(body).data;
-    // These actions go into the common history, so that the checkers can explain every order number and cancellation.
+    // Record these actions in the history of all clients too. Otherwise the history checkers could not explain every
+    // order number and cancellation.
     if (["order", "pay", "exchange", "cancel"].includes(action.kind)) {
       const lines = answer.lines.map(({ name: item, quantity }) => ({ item, quantity }));
       const asked = {
@@ -172,7 +180,10 @@ class MailOrder implements Participant {
     return { action, answer, position };
   }
 
-  /** An import's reply has no log position, so the import runs concurrently with nothing but its own earlier attempts. */
+  /**
+   * Imports a table of parcels. It runs between rounds, because an import's reply has no log position by which the
+   * model could order it among concurrent actions.
+   */
   async #importParcels(): Promise<void> {
     const { clients, reached } = this.#scene;
     const rows = drawParcelTable(clients.schedule, this.#shop);
@@ -195,7 +206,10 @@ class MailOrder implements Participant {
     return (await this.#get<Data>(url)).data;
   }
 
-  /** The orders on all pages of a list. A page may end before its limit. */
+  /**
+   * Reads all pages of an order list. It follows `next`, because a page may have fewer orders than `limit` without
+   * being the last.
+   */
   async #readOrders<Order>(url: string, before = ""): Promise<readonly Order[]> {
     const { data, next } = await this.#get<readonly Order[]>(url + before);
     return next ? [...data, ...(await this.#readOrders<Order>(url, `&before=${next}`))] : data;

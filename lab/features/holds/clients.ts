@@ -1,7 +1,7 @@
 /**
- * Simulated clients that hold units. After a while each confirms its hold, releases it, extends it, or never comes
- * back. Some come just when it expires, and some send two of these requests at once. Like all writes, these are sent
- * again under their keys until they are answered.
+ * Simulated clients that place holds. After a while, each client confirms, releases or extends its hold, or abandons
+ * it. Some act just when the hold expires, and some send two of these requests at once. Like all writes, these requests
+ * are retried with the same idempotency key until they are answered.
  */
 import type { HoldState, Operation } from "../../check/history.ts";
 import type { Clients } from "../../sim/market/clients.ts";
@@ -25,11 +25,13 @@ export type HoldSituation = (typeof situations)[number];
 
 /** Hold durations in seconds. They are short, so that many holds expire during their confirmation. */
 const holdDurations = [1, 1, 2, 3, 5, 10, 60] as const;
-/** The longest hold, in seconds, whose expiry a client watches. */
+/** A client waits for a hold to expire only if the hold lasts at most this many seconds. */
 const watchedSecondsMax = 2;
 const queryChance = 0.3;
 const referenceChance = 0.2;
-/** Clients that place holds are numbered from here, apart from other clients. */
+/**
+ * The ids of clients that place holds start here, so that they do not collide with the ids of other simulated clients.
+ */
 const firstClient = 2_000_000;
 
 export class HoldClients {
@@ -103,14 +105,17 @@ export class HoldClients {
     return state;
   }
 
-  /** Read the items at every front-end: no cache may show their old state. */
+  /** Reads the hold's items at every front-end, so that the checkers notice a cache that still shows the old stock. */
   #readItems(client: number, { lines }: HeldUnits): void {
     if (this.#clients.isStopped) return;
     for (const item of new Set(lines.map((line) => line.item)))
       for (const port of this.#clients.ports) void readItem(this.#clients, client, port, item);
   }
 
-  /** Do nothing until the hold expires. Then its units must be back, also in the caches that had the items before. */
+  /**
+   * Lets the hold expire while reading its items, which keeps them cached. After the expiry, every front-end must show
+   * the units as returned.
+   */
   async #watch(client: number, held: HeldUnits, expiresIn: number): Promise<void> {
     const { http } = this.#clients;
     if (expiresIn > watchedSecondsMax) return;
@@ -123,7 +128,10 @@ export class HoldClients {
     this.#readItems(client, held);
   }
 
-  /** Read an item at one front-end every few milliseconds. When it changes, read it at all others at once. */
+  /**
+   * Polls one of the hold's items at one front-end every few milliseconds. When the item changes, reads it at all other
+   * front-ends at once: none may still show the old state.
+   */
   async #carryNews(client: number, { lines }: HeldUnits): Promise<void> {
     const { schedule, http, ports } = this.#clients;
     const from = schedule.pick(ports);
@@ -143,7 +151,10 @@ export class HoldClients {
     return this.#write(client, confirmation(held, schedule.chance(referenceChance) ? "paid" : undefined));
   }
 
-  /** Two requests at once, of which one at most can succeed. */
+  /**
+   * Sends a confirmation concurrently with a release or a second confirmation of the same hold. At most one may
+   * succeed.
+   */
   async #race(client: number, held: HeldUnits): Promise<void> {
     const { schedule } = this.#clients;
     const other = schedule.chance(0.5) ? this.#write(client, release(held)) : this.#confirm(client, held);

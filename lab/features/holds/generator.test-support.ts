@@ -1,4 +1,4 @@
-/** Random commands about holds. */
+/** Generates random hold commands for property tests. */
 
 import fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
@@ -7,7 +7,7 @@ import type { Hash128 } from "../../../src/lib/hash128.ts";
 import { type CommandGenerator, metadataChange, requestId, writeOff } from "../generator.test-support.ts";
 import { placeCommand } from "../orders/generator.test-support.ts";
 
-/** Few ids, so that holds are confirmed, released and extended, also twice. */
+/** Generates one of only six hold ids, so that commands often refer to an existing hold, and repeat each other. */
 export const holdId = fc.integer({ min: 1, max: 6 }).map((word): Hash128 => [word, 0, 0, 9]);
 const holdTicks = fc.integer({ min: 1, max: 4 });
 const holdCommand: fc.Arbitrary<CommandOf<"hold">> = fc

@@ -32,7 +32,7 @@ function rows(
 
 const begun: JournalChange = { kind: "hold-made", hold: made };
 
-test("an active hold must match the item's held units, and must not outlive its expiry", () => {
+test("the hold invariant fails if an item's held units differ from its active holds, or if a hold is active after its expiry", () => {
   assert.equal(holdProblem(rows({ ...lamp, held: 3 }, made, [])), undefined);
   assert.match(holdProblem(rows(lamp, made, [])) ?? "", /Lamp has 0 held units, and its active holds have 3/);
   assert.match(holdProblem(rows({ ...lamp, held: 3 }, released, [])) ?? "", /has 3 held units/);
@@ -40,7 +40,7 @@ test("an active hold must match the item's held units, and must not outlive its 
   assert.match(holdProblem(rows({ ...lamp, held: 3 }, late, [])) ?? "", /was to expire at tick 3/);
 });
 
-test("each hold's state must match its journal entries", () => {
+test("the journal invariant fails unless the journal shows each hold made once, ended at most once, and in its current state", () => {
   const problem = (...state: Parameters<typeof rows>): string => journalProblem(rows(...state)) ?? "none";
   const ended: JournalChange = { kind: "hold-ended", hold: released };
   const ordered: JournalChange = { kind: "hold-ended", hold: confirmed };
@@ -55,7 +55,7 @@ test("each hold's state must match its journal entries", () => {
   assert.match(problem(lamp, confirmed, [begun, ordered], [dearer]), /became another order/);
 });
 
-test("the journal entry of an ended hold must include the mark that a sale put on the hold", () => {
+test("the journal invariant requires a hold's link to a sale in the journal only once the hold has ended", () => {
   const marks = { sales: [position(2)] };
   const ended: JournalChange = { kind: "hold-ended", hold: released };
   assert.equal(journalProblem(rows(lamp, { ...made, marks }, [begun])), undefined);

@@ -1,6 +1,6 @@
 /**
- * Invariants of holds, checked in the rows of one replica. They use none of the market's rules, and know only what its
- * rows mean.
+ * Invariants of holds, checked against the stored rows of one replica. The checks only read the rows, and call none of
+ * the market's business logic.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -54,8 +54,9 @@ export function journalProblem(rows: ReplicaRows): string | undefined {
 }
 
 /**
- * The part of a hold that its last journal entry must show. A sale marks an active hold after that entry is recorded. Late
- * payments need the mark only once the hold has ended, and the entry of its end has it.
+ * Returns the fields of a hold that must equal its last journal entry. For an active hold, `marks.sales` is left out,
+ * because a sale adds it after the entry is recorded. Late payments need that field only once the hold has ended, and
+ * the journal entry of the end includes it.
  */
 function journaledFields(hold: HoldRow): object {
   return hold.end === undefined ? { ...hold, marks: { ...hold.marks, sales: undefined } } : hold;

@@ -1,4 +1,7 @@
-/** Random histories with holds: both checkers accept every legal one, and notice one changed answer. */
+/**
+ * Tests the two history checkers (by log position, and by linearizability search) on random histories with holds. Both
+ * must accept every legal history, and detect a single falsified answer.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { byDepth } from "../../../src/lib/depth.test-support.ts";
@@ -18,7 +21,7 @@ const plans: readonly (Plan & { readonly what: string })[] = [
 ];
 
 for (const plan of plans) {
-  test(`both checkers accept every legal history with holds, ${plan.what}`, () => {
+  test(`the position checker and the linearizability checker accept random legal histories with holds (operations ${plan.what})`, () => {
     const from = firstSeed();
     for (let seed = from; seed < from + byDepth(5, 15, 300); seed++) {
       const history = generate(seededRandom(seed), plan);
@@ -30,7 +33,7 @@ for (const plan of plans) {
   });
 }
 
-test("a query may show the price of a hold whose confirmation was not recorded", () => {
+test("the history checkers accept an order query that shows a hold's price, although the hold's confirmation is missing from the history", () => {
   const plan = { operations: 150, unknown: 0.1, unrecorded: 0.4, holds: true };
   const history = generate(seededRandom(22963548275), plan);
   assert.equal(checkByPosition(history).kind, "ok");
@@ -65,7 +68,7 @@ const falsifications: Readonly<
 };
 
 for (const [what, { rule, change }] of Object.entries(falsifications)) {
-  test(`both checkers reject a falsified history: ${what}`, () => {
+  test(`the position checker and the linearizability checker reject a history in which a hold's confirmation reports ${what}`, () => {
     let [noticed, named, searched] = [0, 0, 0];
     const seeds = 40;
     for (let seed = 0; seed < seeds; seed++) {
@@ -89,7 +92,7 @@ for (const [what, { rule, change }] of Object.entries(falsifications)) {
       noticed++;
     }
     assert(noticed > seeds / 3, `only ${noticed} histories offered an occasion`);
-    // Some falsifications go undetected, because no other answer shows how the hold ended.
+    // Require only 80 %: a falsification goes undetected if no other answer in the history shows how the hold ended.
     assert(
       Math.min(named, searched) > 0.8 * noticed,
       `${named} by the rule, ${searched} by search, of ${noticed}`,
@@ -97,7 +100,7 @@ for (const [what, { rule, change }] of Object.entries(falsifications)) {
   });
 }
 
-test("a stock quantity that no expired hold explains is rejected", () => {
+test("the history checkers usually reject a history with holds in which one read shows one unit too few", () => {
   let [told, noticed, searched] = [0, 0, 0];
   for (let seed = 0; seed < 60; seed++) {
     const random = seededRandom(seed);
@@ -108,7 +111,7 @@ test("a stock quantity that no expired hold explains is rejected", () => {
       spread: 80,
       holds: true,
     });
-    // Requests of unknown outcome could explain some falsifications.
+    // Drop the requests of unknown outcome, because one of them could make the falsified read legal.
     const operations = all.filter(({ status }) => status !== null);
     const reads = operations.filter(({ op }) => op === "read");
     const read = reads[integerBetween(random, 0, reads.length - 1)];
@@ -129,7 +132,8 @@ test("minimizing a legal history with holds never makes it illegal", () => {
       const recording = generate(random, { operations: 50, unknown: 0.05, unrecorded, holds: true });
       minimize(recording, (candidate) => {
         const positions = checkByPosition(candidate);
-        // Leaving out orders leaves gaps in their numbers.
+        // The minimizer removes orders, which leaves gaps in the order numbers. So "number-gap" is the one violation
+        // allowed here.
         const found = positions.kind === "ok" ? [] : positions.violations.map(({ rule }) => rule);
         assert.deepEqual(
           found.filter((rule) => rule !== "number-gap"),

@@ -1,17 +1,20 @@
 /**
- * What a history says about each hold: how long it lasted at least, how it ended, and answers about it that contradict
- * each other. Both checkers use this.
+ * Derives from a history what is known about each hold: how long it lasted at least, how it ended, and which answers
+ * about it contradict each other. Both history checkers use this.
  *
- * A hold expires without any request. So the checkers add an operation of their own for that (`expire-hold`), which
- * may take effect at any moment after the hold's time, or not within the history: the market counts time only while it
- * has a leader.
+ * A hold expires without any request. So the checkers add a synthetic operation, `expire-hold`. It may take effect at
+ * any moment after the hold's expiry time, or not at all within the history, because the market's clock advances only
+ * while there is a leader.
  */
 import type { FeatureModel } from "../../check/feature-model.ts";
 import { endOf, type HoldState, type Operation, placesOrder, positionOf } from "../../check/history.ts";
 import { type Contradiction, differentFact, type Write } from "../../check/requests.ts";
 import type { Rule } from "../../check/verdict.ts";
 
-/** A second of the market may be this short, because the rates of clocks differ by up to a tenth. */
+/**
+ * The shortest real time, in nanoseconds, that one second on the market's clock can take. Clock rates may differ by up
+ * to 10 %.
+ */
 export const secondNs = 900_000_000;
 /**
  * The market returns the units of an expired hold at once, unless more than this many lines expire together. If a
@@ -27,7 +30,10 @@ const finalStates: ReadonlyMap<unknown, FinalState> = new Map([
   ["hold-expired", "expired"],
 ]);
 
-/** How the hold had ended when the operation took effect, if the answer says so. */
+/**
+ * Returns the hold's final state (confirmed, released or expired) according to this operation's answer, or `undefined`
+ * if the answer shows none.
+ */
 function finalStateOf({ op, status, state, reason }: Operation): FinalState | undefined {
   if (status !== 200) return finalStates.get(reason);
   if (op === "confirm-hold") return "confirmed";
@@ -55,7 +61,7 @@ export const model: FeatureModel = ({ operations }, { writes }) => {
 
 const linesOf = ({ lines }: Operation): number => lines?.length ?? 1;
 
-/** Everything about one hold. */
+/** Collects all writes and answers in a history that concern one hold, and checks them for contradictions. */
 class Hold {
   readonly id: string;
   made: Write | undefined;
@@ -79,7 +85,10 @@ class Hold {
     if (operation.status !== null) this.#answers.push(operation);
   }
 
-  /** The answer that promises the longest time, and the end of that time. */
+  /**
+   * The latest time until which the market promised to keep this hold, and the operation whose answer made that
+   * promise.
+   */
   get #promise(): { readonly until: number; readonly by: Operation | undefined } {
     let [until, by]: [number, Operation | undefined] = [Number.NEGATIVE_INFINITY, undefined];
     const consider = (from: number, operation: Operation): void => {
@@ -100,8 +109,8 @@ class Hold {
   }
 
   /**
-   * Returns the hold's expiry as a write, or `undefined` if it cannot have expired. `isAtOnce` means that the units
-   * return immediately.
+   * Returns a synthetic write for the hold's expiry, or `undefined` if the hold cannot have expired. `isAtOnce` says
+   * whether the market returns the units to the stock in the same step as the hold expires.
    */
   expiry(isAtOnce: boolean): Write | undefined {
     const { made, id } = this;

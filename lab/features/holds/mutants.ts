@@ -1,4 +1,4 @@
-/** Bugs in holds, and in the journal. */
+/** Deliberate bugs in holds and in the journal of changes. The simulator must detect each of them. */
 import { assertions, type MutantTable } from "../../sim/mutant.ts";
 
 export const mutants: MutantTable = {

@@ -1,4 +1,7 @@
-/** Holds in random histories: clients make, extend, confirm, release and query them, and some expire. */
+/**
+ * Generates the hold operations of random test histories: clients make, extend, confirm, release and query holds, and
+ * some holds expire.
+ */
 import { integerBetween, type Random } from "../../../src/lib/random.ts";
 import type { HoldState, Operation, OrderedLine } from "../../check/history.ts";
 import type { Interval, RandomTrading } from "../../check/random-trading.test-support.ts";
@@ -11,7 +14,7 @@ interface RandomHold {
   state: HoldState;
   /** The log position of the hold's last change. */
   position: number;
-  /** The time at which the hold expires. It is no earlier than a clock that runs 10 % fast would allow. */
+  /** When the hold expires. This may be up to 10 % earlier than requested, as with a market whose clock runs fast. */
   expiresAt: number;
 }
 
@@ -25,7 +28,10 @@ export class RandomHolds {
     this.#random = random;
   }
 
-  /** Forgets a hold whose client got no answer, because nobody knows its id. */
+  /**
+   * Stops generating operations on a hold whose client got no answer, because no client knows its id. The hold still
+   * expires.
+   */
   forget({ hold }: Operation): void {
     const at = this.#all.findIndex(({ made }) => made.hold === hold);
     const [forgotten] = at < 0 ? [] : this.#all.splice(at, 1);

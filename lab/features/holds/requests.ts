@@ -1,4 +1,7 @@
-/** Requests about holds: how each is sent, recorded in a history, and read from its answer. */
+/**
+ * Builds the simulated clients' requests about holds. For each, it defines the HTTP request, its record in the history,
+ * and how to parse the reply.
+ */
 
 import { parseBody, parseHold, parseOrder } from "../../../src/client/parse.ts";
 import type { Hold, Order } from "../../../src/client/types.ts";
@@ -20,7 +23,10 @@ export interface HeldUnits {
 const withoutPrices = (lines: readonly OrderedLine[]): OrderedLine[] =>
   lines.map(({ item, quantity }) => ({ item, quantity }));
 
-/** The items, quantities and prices of an answer, which must be those that were requested. */
+/**
+ * Returns the items, quantities and prices in a reply, for the history. Asserts that the items and quantities are those
+ * that were requested.
+ */
 function answerFields(answer: Order | Hold, asked: readonly OrderedLine[]): ReturnType<typeof factsOf> {
   const shown = linesOf(answer);
   const isSame = JSON.stringify(withoutPrices(shown)) === JSON.stringify(withoutPrices(asked));
@@ -90,7 +96,10 @@ export function confirmation(held: HeldUnits, reference: string | undefined): Wr
   };
 }
 
-/** Resolves with what became of the hold; with `undefined` if there was no answer. */
+/**
+ * Reads a hold, and records the read in the history. Resolves to the hold's state, or to `undefined` if there was no
+ * answer.
+ */
 export async function queryHold(
   clients: Clients,
   client: number,

@@ -1,4 +1,4 @@
-/** In half of the histories, clients hold units. The invariants of holds are checked in all. */
+/** In half of the simulated runs, clients place holds. The invariants of holds are checked in every run. */
 import { seededRandom } from "../../../src/lib/random.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
 import { HoldClients, type HoldSituation, situations } from "./clients.ts";
@@ -7,7 +7,10 @@ import { holdProblem, journalProblem } from "./invariants.ts";
 const holdsShare = 0.5;
 const holdsSalt = 0x68_6f6c64;
 
-/** The average time between new holds, or `undefined` if this history has no clients that place holds. */
+/**
+ * The average time between new holds in the run with this seed, or `undefined` if that run has no clients that place
+ * holds.
+ */
 export function holdsEveryMs(seed: number): number | undefined {
   const drawn = seededRandom(seed ^ holdsSalt);
   if (drawn() >= holdsShare) return undefined;

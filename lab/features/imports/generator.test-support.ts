@@ -1,4 +1,4 @@
-/** Random parts of one import, and the commands that accept and apply it. */
+/** Generates random commands that stage, commit and apply one spreadsheet import, for property tests. */
 
 import fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
@@ -31,7 +31,7 @@ const someImportRow: fc.Arbitrary<ImportRow> = fc.oneof(
     .tuple(fc.integer({ min: 1, max: 4 }), fc.integer({ min: -5, max: 5 }), fc.option(skus))
     .map(([id, delta, sku]): ImportRow => {
       const item = { kind: "id", id: itemId(id) } as const;
-      // These are the items' initial stocks.
+      // The test market starts with 10 units of item 1, and 50 units of item 2.
       const supplied = [10, 50][id - 1] ?? 0;
       return { kind: "edit-item", item, delta, supplied, ...(sku !== null && { texts: { sku } }) };
     }),
@@ -51,7 +51,7 @@ const someImportRow: fc.Arbitrary<ImportRow> = fc.oneof(
     .map(([id, edit]): ImportRow => ({ kind: "edit-item", item: { kind: "id", id: itemId(id) }, ...edit })),
 );
 
-/** A part of an import. */
+/** Builds the `stage-import` command that uploads `rows` as part number `part` of the test import. */
 export function importPart(
   id: RequestId,
   part: number,

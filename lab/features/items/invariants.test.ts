@@ -6,7 +6,7 @@ import { supplyProblem } from "./invariants.ts";
 
 const definition = { items: [{ name: "Lamp", priceMinor: 5, quantity: 10 }] };
 
-test("each item's supplied units must match its journal entries", () => {
+test("the supply invariant fails if the journal does not explain how many units of an item were supplied", () => {
   const more = { ...lamp, supplied: 12 };
   const change: JournalChange = { kind: "item-changed", item: more, delta: 2 };
   assert.equal(supplyProblem(madeUpRows({ items: [lamp] }), definition), undefined);

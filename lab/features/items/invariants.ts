@@ -1,4 +1,7 @@
-/** An invariant of items, checked in the rows of one replica. It knows only what the rows mean. */
+/**
+ * Checks, in the stored rows of one replica, that the journal explains each item's supplied units. The check calls none
+ * of the market's business logic.
+ */
 
 import type { JournalChange } from "../../../src/app/schema.ts";
 import { holdsTable } from "../../../src/features/holds/tables.ts";
@@ -40,7 +43,10 @@ function suppliedBy(change: JournalChange): readonly Units[] {
   }
 }
 
-/** Checks that the journal is sorted, and explains all units that reached each location other than by trades. */
+/**
+ * Checks that the journal is sorted by position, and that its entries (restocks, transfers, write-offs and so on) add
+ * up to each item's supplied units at each location. Returns the violation, if any.
+ */
 export function supplyProblem(
   rows: ReplicaRows,
   definition: Pick<MarketDefinition, "items">,

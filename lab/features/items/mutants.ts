@@ -1,4 +1,4 @@
-/** Bugs in items and their sale dates. */
+/** Deliberate bugs in items and their sale dates. The simulator must detect each of them. */
 import type { MutantTable } from "../../sim/mutant.ts";
 
 export const mutants: MutantTable = {

@@ -1,4 +1,7 @@
-/** Requests that change and add items: how each is sent, recorded in a history, and read from its answer. */
+/**
+ * Builds the simulated clients' requests that change and add items. For each, it defines the HTTP request, its record
+ * in the history, and how to parse the reply.
+ */
 
 import { parseItem } from "../../../src/client/parse.ts";
 import type { Item } from "../../../src/client/types.ts";
@@ -20,7 +23,10 @@ export function change(resource: string, item: string, what: ItemChange): Write 
   };
 }
 
-/** Builds the request that adds an item; a history records it as a change. `added` is called with its id after the answer. */
+/**
+ * Builds the request that adds an item. The history records it as a change of stock and price. `added` is called with
+ * the new item when the answer arrives.
+ */
 export function addition(
   resource: string,
   item: Required<Pick<ItemDefinition, "name" | "sku" | "quantity" | "priceMinor">>,

@@ -1,9 +1,10 @@
 /**
- * Items with sale dates, under wall clocks that jump by a year in either direction and come back. An answer about the
- * dates may be wrong only if the clock of some order replica was wrong while the request was open.
+ * Tests items with sale dates while the replicas' wall clocks jump by a year in either direction, and come back. The
+ * market may misjudge whether an item is on sale only if some order replica's clock was wrong during the request.
  *
- * The client asks for more units than one order may have. The dates are checked first, so the reason of the refusal shows
- * whether the item is on sale, and the history of the other clients stays complete.
+ * The client asks for more units than one order may have, so every order is refused, and none is missing from the other
+ * clients' history. The market checks the dates first, so the refusal's reason shows whether it considers the item on
+ * sale.
  */
 
 import type { ItemDefinition } from "../../../src/market/definition/definition.ts";

@@ -18,9 +18,9 @@ const situations = [
 ] as const;
 type Situation = (typeof situations)[number];
 
-/** Maximum number of added items. */
+/** The maximum number of items that clients add during one simulated run. */
 const addedItemsMax = 3;
-/** Share of histories with sale dates. */
+/** The share of simulated runs that have items with sale dates. */
 const datesShare = 0.2;
 const datesSalt = 0x64_617465;
 
@@ -56,7 +56,10 @@ function changeItem({ cluster, clients }: Scene<Situation>, client: number): voi
   void writeWithKey(clients, client, change(definition.resource, item.name, what));
 }
 
-/** A random amount, or one that about fills or empties the stock. */
+/**
+ * Draws a change of an item's stock: a small one, or one that brings the stock close to zero or to the market's
+ * maximum, on either side of that bound.
+ */
 function drawDelta({ schedule, definition }: SimCluster, { quantity }: KnownItem): number {
   const what = schedule.random();
   if (what < 0.25) return (definition.maxQuantity ?? quantity) - quantity + schedule.between(-6, 2);

@@ -1,4 +1,4 @@
-/** Random orders and cancellations. */
+/** Generates random commands that place and cancel orders, for property tests. */
 
 import fc from "fast-check";
 import { named } from "../../../src/app/fixture.test-support.ts";
@@ -39,7 +39,10 @@ const plainCommand: fc.Arbitrary<CommandOf<"place">> = fc
     { requiredKeys: ["kind", "id", "side", "shape", "lines"], noNullPrototype: true },
   )
   .map((command) => (command.lines.length === 1 ? { ...command, shape: "single" as const } : command));
-/** An order with a ticket of the random sales, which all have the same nonce. */
+/**
+ * Generates an order with a waiting-room admission. The admission fits any generated sale, because those all use the
+ * same nonce.
+ */
 const admittedCommand = fc.tuple(plainCommand, fc.constantFrom("Lamp", "Äpfel"), fc.nat(2), fc.nat(3)).map(
   ([command, name, arrival, lot]): CommandOf<"place"> => ({
     ...command,

@@ -1,4 +1,4 @@
-/** Bugs in orders and their cancellation. */
+/** Deliberate bugs in placing and cancelling orders. The simulator must detect each of them. */
 import { assertions, type MutantTable } from "../../sim/mutant.ts";
 
 export const mutants: MutantTable = {

@@ -1,6 +1,7 @@
 /**
- * A batch of orders in one request, retried under its key until every order is decided; retries must give the same
- * result. The answer reports each order without its position, so the position is queried by order number.
+ * A simulated client that sends a batch of orders in one request. It retries with the same idempotency key until every
+ * order is placed or refused, and checks that retries give the same result. The reply lacks each order's log position,
+ * so the client then fetches that by order number.
  */
 
 import { fields, list } from "../../../src/client/fields.ts";
@@ -24,7 +25,10 @@ type BatchScene = Scene<(typeof batchSituations)[number]>;
 /** One order of the batch. */
 interface BatchOrder {
   readonly write: Write;
-  /** The request as the history records it. Its key is never sent. */
+  /**
+   * The order as the history records it. Its `key` only identifies the order in the history, and is never sent to the
+   * market.
+   */
   readonly asked: Omit<Operation, "start" | "end" | "status">;
   /** Whether an attempt ended without an answer, so that the order may have been placed. */
   mayHaveHappened: boolean;
@@ -69,14 +73,17 @@ export async function orderBatch(
       if (schedule.chance(reuseKeyChance)) await reuseKey(scene, orderRequests, key);
       return;
     }
-    // Orders that certainly were not placed may be abandoned.
+    // The client may give up, but only if the undecided orders certainly were not placed.
     if (open.length > 0 && !open.some((part) => part.mayHaveHappened) && schedule.chance(abandonChance))
       return;
     await clients.waitToRetry(schedule.pick(retriesMs) * (0.5 + schedule.random()));
   }
 }
 
-/** Use the key for a different request: a longer batch, a shorter one, or one order alone. */
+/**
+ * Sends a different request (a longer batch, a shorter one, or a single order) with the batch's idempotency key, and
+ * asserts that the market refuses it.
+ */
 async function reuseKey(
   { clients, reached }: BatchScene,
   orderRequests: readonly OrderRequest[],
@@ -93,7 +100,10 @@ async function reuseKey(
   assert(isRefused, () => `another request under a batch's key was answered ${status} ${body}`);
 }
 
-/** Whether the reply refuses each order separately, as happens if a leader died before it had refused all of them. */
+/**
+ * Whether a 200 reply to a batch has an error for each order: a reused idempotency key, or a 5xx. The market answers
+ * so, instead of with one 422, if the leader died before it had refused all the orders.
+ */
 function refusesEach(body: string): boolean {
   return list(parseBody(body).data, "the batch's answer").every((answer) => {
     const { error } = fields(answer, "an answer of the batch");
@@ -133,7 +143,10 @@ function recordAnswers(scene: BatchScene, parts: readonly BatchOrder[], body: st
   }
 }
 
-/** Notes the outcome. Returns whether it is new; a repeated answer must be the same. */
+/**
+ * Stores an order's outcome, and returns true the first time. Asserts that the answer to a retry reports the same
+ * outcome.
+ */
 function recordOutcome({ reached }: BatchScene, part: BatchOrder, outcome: number | string): boolean {
   const before = part.outcome;
   part.outcome = outcome;
@@ -143,7 +156,10 @@ function recordOutcome({ reached }: BatchScene, part: BatchOrder, outcome: numbe
   return before === undefined;
 }
 
-/** Until the position is known, the history can only say that the order may have happened. */
+/**
+ * Fetches the log position of an order that a batch placed, and records the order in the history. Until the position is
+ * known, the history lists the order with an unknown outcome.
+ */
 async function findPosition(
   clients: Clients,
   { asked }: BatchOrder,

@@ -1,4 +1,7 @@
-/** Shoppers cancel orders, and send batches of them. Single orders are the load of every history (lab/sim/market). */
+/**
+ * Makes simulated shoppers cancel orders and send batches of orders. Single orders are not defined here: every
+ * simulated run has them (lab/sim/market).
+ */
 
 import { parseOrder } from "../../../src/client/parse.ts";
 import { assert } from "../../../src/lib/assert.ts";
@@ -22,9 +25,12 @@ const situations = [
 ] as const;
 type Situation = (typeof situations)[number];
 
-/** Only the latest orders are cancelled. */
+/** Shoppers pick the order to cancel from this many of the newest orders. */
 const rememberedOrdersMax = 100;
-/** Numbers of orders in a batch. A large one takes several log entries, so that its leader may change in between. */
+/**
+ * Upper bounds for the number of orders in a batch. A large batch takes several log entries, so the leader may change
+ * in the middle of it.
+ */
 const batchSizes = [6, 30] as const;
 
 /** An acknowledged order, as a history records it. */

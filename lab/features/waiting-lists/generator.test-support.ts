@@ -1,4 +1,7 @@
-/** Random commands about waiting lists. Entries share their ids with the random holds, so offers are confirmed and released. */
+/**
+ * Generates random waiting-list commands for property tests. Waiting-list entries use the same ids as the generated
+ * holds, so that the generated hold commands also confirm and release offers.
+ */
 import fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import type { waitingLists } from "../../../src/features/waiting-lists/feature.ts";

@@ -1,4 +1,4 @@
-/** Bugs in waiting lists and their offers. */
+/** Deliberate bugs in waiting lists and their offers. The simulator must detect each of them. */
 import { assertions, type MutantTable, requiringScarceGoods } from "../../sim/mutant.ts";
 
 export const mutants: MutantTable = requiringScarceGoods({

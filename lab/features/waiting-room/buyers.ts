@@ -1,4 +1,7 @@
-/** The simulated buyers of one sale. Most are patient. Others leave, sleep through their turn, or try whatever might gain them something. */
+/**
+ * The simulated buyers in one sale's waiting room. Most wait patiently. Others leave, miss their turn, or try to cheat,
+ * for example by jumping the queue or by using a ticket twice.
+ */
 import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Checkout } from "./checkout.ts";
 import type { Claim, Line, Place, Purchase } from "./model-recording.ts";
@@ -11,7 +14,7 @@ export interface Shop {
   readonly regulars: Regulars;
 }
 
-/** The shortest admission period that a sale may have. */
+/** How long an admitted buyer may buy, in seconds. This is the shortest period that a sale allows. */
 export const admissionSeconds = 10;
 
 const wantedItems = ["Sneaker-41", "Sneaker-42", "Pin", "Gift"] as const;
@@ -59,7 +62,8 @@ export class Buyer {
     if (clients.isStopped) return place.ticket;
     const again = await this.#awaitTurn(await this.#visit(undefined), "patient");
     if (again.status !== "admitted") return again.ticket;
-    // Tickets from before the purchase are also below the admission threshold, so the buyer tries one of them.
+    // The buyer's tickets from before the purchase also have ranks that were admitted. The buyer tries to buy again
+    // with one of them, which must fail.
     await this.#take({ ticket: this.#tickets[Math.floor(this.#tickets.length / 3)] });
     await this.#take({ ticket: again.ticket });
     return again.ticket;
@@ -97,7 +101,10 @@ export class Buyer {
     for (let i = 0; i < triesMax; i++) if (await this.#take({ ticket })) return;
   }
 
-  /** Orders a unit, holds it, or changes a hold of socks to it. Resolves with whether that succeeded. */
+  /**
+   * Tries to get a unit in one of three ways: by an order, by a hold, or by holding socks (which need no ticket) and
+   * then changing that hold to the wanted item. Resolves to whether it succeeded.
+   */
   async #take(given: Partial<Claim>): Promise<boolean> {
     const store = this.#store;
     const { schedule } = store.clients;

@@ -1,13 +1,22 @@
-/** What becomes of a simulated hold: it is released, left to expire, or paid, often too late. Callbacks are repeated, each under a new key. */
+/**
+ * Simulates the checkout of a hold: it is released, left to expire, or paid, often after it has expired. The payment
+ * provider's callbacks are repeated, each with a new idempotency key.
+ */
 import type { Scene } from "../../sim/market/simulated-feature.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Payment, Purchase } from "./model-recording.ts";
 import type { Storefront } from "./storefront.ts";
 
-/** In these histories the market forgets an ended hold after this many ticks, and must then find it in the journal. */
+/**
+ * In the simulated runs with scarce goods, the market drops an ended hold from memory after this many ticks. A late
+ * payment must then find the hold in the journal.
+ */
 export const endedHoldTicks = 1;
 const forgottenAfterMs = 1_000 * (endedHoldTicks + 1);
-/** After this time a front-end has asked the leader for the hold of a callback, on an undisturbed network. */
+/**
+ * How long after a payment callback is sent the front-end has asked the leader for the hold, if the network has no
+ * faults.
+ */
 const searchAfterMs = 0.7;
 
 const delaysMs = [300, 300, 3_000, 6_000] as const;
@@ -29,7 +38,10 @@ export class Checkout {
     this.#scene = scene;
   }
 
-  /** Resolves with the hold's order, if it becomes one. */
+  /**
+   * Randomly releases the hold, pays for it, does both, or abandons it. Resolves to the resulting order, if there is
+   * one.
+   */
   async complete({ id: hold, version, totalMinor }: Purchase): Promise<Purchase | undefined> {
     const store = this.#store;
     const { schedule } = store.clients;
@@ -78,8 +90,9 @@ export class Checkout {
   }
 
   /**
-   * Cuts the front-end's link to the leader while it searches a follower's journal. Its command then arrives after the
-   * market has settled the hold for another callback, and forgotten it again.
+   * Cuts the link between the front-end at `port` and the leader, while that front-end searches a follower's journal
+   * for the hold. The front-end's command then arrives only after the market has settled the hold for another callback,
+   * and dropped it from memory again.
    */
   #stall(port: number): void {
     const { cluster, nemesis } = this.#scene;

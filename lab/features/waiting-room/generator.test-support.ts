@@ -1,4 +1,7 @@
-/** Random commands about sales. Most sales are of an item that other commands seldom need. */
+/**
+ * Generates random commands about waiting-room sales, for property tests. Most sales are of an item that other
+ * generated commands seldom use.
+ */
 import fc from "fast-check";
 import type { sales } from "../../../src/app/features.ts";
 import type { CommandOf } from "../../../src/app/schema.ts";
@@ -33,7 +36,8 @@ const admit: fc.Arbitrary<CommandOf<"admit">> = fc
   .tuple(fc.nat(2 ** 30), fc.nat(3), fc.boolean(), fc.nat(40))
   .map(([below, count, hasQueue, until]) => ({
     kind: "admit",
-    // Sales are named by their positions, which the generator does not know.
+    // A sale's id is the log position at which it was created. The generator does not know it, so the command covers
+    // positions 1 to 60.
     steps: Array.from({ length: 60 }, (_, i) => ({
       sale: position(i + 1),
       below,

@@ -1,8 +1,9 @@
 /**
- * Checks who got the units of a sale, who was turned away, and how the leader moved the threshold.
+ * Checks a sale's admissions: who got units, who was refused, and how fast the leader admitted buyers from the queue.
  *
- * Only an administrator takes a sale's units without an admission of their own. An admission is used once, and nobody who
- * has one is turned away. The leader adds at most one `admit` a tick, and admits no more buyers than the free stock allows.
+ * Only an administrator may take a sale's units without an admission of their own. An admission can be used once, and
+ * nobody with a valid one may be refused as not admitted. The leader appends at most one `admit` command per tick, and
+ * admits no more buyers than the free stock allows.
  */
 import { addedLines, demandOf, saleStocks, takesFrom } from "./model-goods.ts";
 import type { Judge, Market, Sale, Step } from "./model-market.ts";
@@ -35,12 +36,15 @@ export const admissionSituations = [
 ] as const;
 type CountSituation = (situation: (typeof admissionSituations)[number]) => void;
 
-/** `kept`: the admission was used for the hold that is changed. `unknown`: no answer has shown the ticket's rank. */
+/**
+ * The model's verdict on a buyer's ticket: a reason to refuse it, or "admitted". "kept" means that the request changes
+ * the hold for which the admission was already used. "unknown" means that no answer has shown the ticket's rank.
+ */
 type Verdict = keyof typeof refusals | "admitted" | "kept" | "unknown";
 
-/** Using an admission voids the customer's tickets that were issued up to this long before the use. */
+/** Using an admission also voids the customer's other tickets that were issued at least this long before that use. */
 const voidedAfterMs = 2_000;
-/** The maximum age, in ticks, of the state on which the leader decides. */
+/** When the leader decides how many buyers to admit, its view of the free stock may be up to this many ticks old. */
 const leaderLagTicks = 15;
 
 function exceedsLimit(sale: Sale | undefined, lines: readonly Line[]): boolean {
@@ -55,14 +59,20 @@ export class AdmissionJudge implements Judge {
   readonly #tickets: ReturnType<typeof ticketsOf>;
   /** Each customer's last use of an admission, keyed by sale name and customer. */
   readonly #uses = new Map<string, { readonly hold: string | undefined; readonly validFrom: number }>();
-  /** The admissions of presales, by their tickets. */
+  /** The admissions that the shop issued directly for a presale, keyed by ticket. */
   readonly #issued = new Map<
     string | undefined,
     { readonly sale: string; readonly tick: number; isUsed?: true }
   >();
-  /** Tickets with which an admitted buyer was refused for another reason. */
+  /**
+   * The tickets of admitted buyers whose purchase was refused for a reason other than admission, such as a lack of
+   * stock.
+   */
   readonly #refused = new Set<string | undefined>();
-  /** For each tick, the maximum free units in all of the sale's stocks, and in the scarcest non-empty stock. */
+  /**
+   * Indexed by tick: the highest number of free units in all of the sale's stocks together. `#mostOfScarcest` has the
+   * same for the smallest non-empty stock.
+   */
   readonly #mostFree: number[] = [];
   readonly #mostOfScarcest: number[] = [];
   #admittedAtTick = -1;

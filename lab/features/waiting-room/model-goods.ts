@@ -6,7 +6,7 @@ export interface Good {
   readonly quantity?: number;
   readonly uses?: Readonly<Record<string, number>>;
   readonly product?: string;
-  /** This limit is for all variants of its product together. */
+  /** The purchase limit per customer. It counts all variants of the item's product together. */
   readonly maxPerCustomer?: number;
 }
 
@@ -22,11 +22,15 @@ export const goods: Readonly<Record<string, Good>> = {
   Cake: { quantity: 30 },
   Slice: { uses: { Cake: 1 } },
   Stall: { uses: { Room: 1 } },
-  // An offer of a lodge also takes cake, which the command that frees the room does not mention.
+  // A lodge needs a room and cake. So a command that frees a room can trigger an offer that also takes cake, an item
+  // which that command does not name.
   Lodge: { uses: { Room: 1, Cake: 2 } },
 };
 
-/** The items and products that every sale lists, and the stocks that they use. A gift is not listed, but takes a pin. */
+/**
+ * The items and products that every simulated sale covers; `saleStocks` lists the stocks behind them. The bundle "Gift"
+ * is not covered directly, but contains a pin.
+ */
 export const saleListing = { items: ["Pin"], products: ["Sneaker"] } as const;
 export const saleStocks: readonly string[] = ["Sneaker-41", "Sneaker-42", "Pin"];
 
@@ -49,7 +53,10 @@ export const competeForStock = (a: readonly Line[], b: readonly Line[]): boolean
 export const unitsOf = (lines: readonly Line[], matches: (name: string) => boolean): number =>
   lines.reduce((sum, { name, quantity }) => sum + (matches(name) ? quantity : 0), 0);
 
-/** The units that must be added to the lines `held` to reach `wanted`, which names each item once. */
+/**
+ * Returns the extra units needed to change a hold from the lines `held` to the lines `wanted`. `wanted` must name each
+ * item once.
+ */
 export const addedLines = (wanted: readonly Line[], held: readonly Line[] = []): readonly Line[] =>
   wanted
     .map(({ name, quantity }) => ({ name, quantity: quantity - unitsOf(held, (other) => other === name) }))

@@ -1,4 +1,7 @@
-/** Replays a recording position by position, and shows the state of the scarce goods to the checkers of each feature. */
+/**
+ * Replays a recorded run in log order. It maintains a model of the scarce goods, and calls each feature's checker
+ * (`Judge`) at every log position.
+ */
 import { addedLines, demandOf, goods, saleStocks, takesFrom, unitsOf } from "./model-goods.ts";
 import type {
   Barrier,
@@ -13,8 +16,8 @@ import type {
 } from "./model-recording.ts";
 
 /**
- * A group of ranks that are admitted together: those below `below` that are in no earlier wave. Their admission lasts
- * for the sale's admission period plus the rest of the current tick.
+ * A group of queued buyers who are admitted together: those whose rank is less than `below`, and who are in no earlier
+ * wave. Their admission lasts for the sale's admission period plus the rest of the current tick.
  */
 interface Wave {
   readonly below: number;
@@ -32,15 +35,15 @@ export interface Sale {
   hasQueue: boolean;
 }
 
-/** Everything that is known of one position. */
+/** One log position: its command, the client calls that were answered at it, and its entries in the change feed. */
 export interface Step extends LoggedCommand {
   readonly calls: readonly Call[];
   readonly changes: readonly FeedChange[];
 }
 
-/** Each method throws if a rule is broken. */
+/** A checker that `replay` calls at each log position. Each method throws if the market has broken a rule. */
 export interface Judge {
-  /** Called with the state on which the position's command was decided. */
+  /** Called before each command, while the model still has the state on which the market decided that command. */
   before?(step: Step): void;
   /** Called before each change is applied to the model. */
   change?(change: FeedChange, step: Step): void;
@@ -60,7 +63,7 @@ export class Market {
   /** When each tick was applied, in virtual milliseconds. */
   readonly ticksMs: number[] = [];
   areOffersPaused = false;
-  /** The position at which each entry's customer began to wait, keyed by the entry's id. */
+  /** The log position at which each waiting-list entry's customer began to wait, keyed by the entry's id. */
   readonly #ranks = new Map<string, number>();
   readonly #orders = new Map<number, Purchase>();
   readonly #retired = new Set<string>();
@@ -69,7 +72,7 @@ export class Market {
     return this.ticksMs.length;
   }
 
-  /** How many of the item the free stocks allow. */
+  /** How many units of the item can be bought from the free stock. For a bundle, its scarcest component decides. */
   available(name: string): number {
     const each = [...demandOf([{ name, quantity: 1 }])];
     return Math.min(...each.map(([stock, units]) => Math.floor((this.free.get(stock) ?? 0) / units)));
@@ -79,7 +82,10 @@ export class Market {
     return [...demandOf(lines)].every(([stock, units]) => units <= (this.free.get(stock) ?? 0));
   }
 
-  /** Whether the items are on sale, and within the customer's limits. */
+  /**
+   * Whether the customer may buy these lines: no item is retired, and no purchase limit is exceeded. Stock is not
+   * checked.
+   */
   allows(lines: readonly Line[], customer: string | undefined): boolean {
     return lines.every(({ name }) => {
       const { product, maxPerCustomer } = goods[name] ?? {};
@@ -97,20 +103,28 @@ export class Market {
     return this.hasStock(lines) && this.allows(lines, customer);
   }
 
-  /** Whether the free units for these lines belong to a sale's buyers. */
+  /**
+   * Whether these lines need stock that is reserved for a sale, because the sale has buyers in its queue or is paused.
+   */
   isQueuedFor(lines: readonly Line[]): boolean {
     const { sale } = this;
     return (sale?.hasQueue === true || sale?.shown.status === "paused") && takesFrom(lines, saleStocks);
   }
 
-  /** The free units that the change takes because a client has asked for them. Offers and late payments are not among them. */
+  /**
+   * Returns the units that this change takes from the free stock for a client's order or hold request. Waiting-list
+   * offers and late payments do not count.
+   */
   claimedBy({ kind, hold, order }: FeedChange): readonly Line[] {
     if (kind === "order-placed" && order?.hold === undefined) return order?.lines ?? [];
     const isClaim = hold !== undefined && (kind === "hold-made" || kind === "hold-changed");
     return isClaim ? addedLines(hold.lines, this.holds.get(hold.id)?.lines) : [];
   }
 
-  /** An admission threshold may reach the log too late, when its sale is paused, has ended or has a barrier. */
+  /**
+   * Applies a tick or an `admit` command to the model. An `admit` admits nobody if, when it reaches the log, its sale
+   * is paused, has ended, is not yet open, or has promised not to admit those ranks yet (a barrier).
+   */
   applyCommand({ isTick, thresholds = [], atMs, time }: LoggedCommand): void {
     const { sale, tick } = this;
     if (isTick) this.ticksMs.push(atMs);
@@ -137,7 +151,10 @@ export class Market {
     if (sale !== undefined) this.#applySale(sale, change.position);
   }
 
-  /** An entry that replaces a withdrawn offer has the rank of that offer's entry. */
+  /**
+   * Applies a change to the model's waiting lists. If an offer is withdrawn and its customer is put back on the list,
+   * the new entry keeps the place of the original one.
+   */
   applyToLists({ kind, entry, hold, offers, position }: FeedChange, { changes }: Step): void {
     this.areOffersPaused = offers?.paused ?? this.areOffersPaused;
     if (entry === undefined || kind === "waiting-list-left") this.entries.delete((entry ?? hold)?.id ?? "");

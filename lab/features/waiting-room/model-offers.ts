@@ -1,8 +1,10 @@
 /**
- * Checks who gets an offer and when, and that nobody else gets the units for which an entry waits.
+ * Checks waiting lists: who gets an offer and when, and that no other buyer gets units that a customer on a list is
+ * waiting for.
  *
- * The command that frees units offers them to the oldest entry that fits, within its customer's limit, unless a sale
- * has a queue. Nobody overtakes an entry, and no unit is withheld unless an entry waits for it.
+ * The command that frees units must offer them to the oldest entry that the stock and its customer's limit allow,
+ * unless a sale has a queue for them. No buyer may overtake an entry, and the market may withhold a free unit only for
+ * an entry.
  */
 import { competeForStock, takesFrom, unitsOf } from "./model-goods.ts";
 import type { Judge, Market, Step } from "./model-market.ts";
@@ -28,16 +30,19 @@ export const offerSituations = [
 ] as const;
 type CountSituation = (situation: (typeof offerSituations)[number]) => void;
 
-/** Once the faults have ended, an entry that fits gets its offer within this many ticks. */
+/** Once the faults have ended, a waiting-list entry that can be served must get its offer within this many ticks. */
 export const offerWithinTicks = 3;
 
-/** The entries that want any of the same stocks and could have them now, oldest first. */
+/**
+ * Returns the waiting-list entries that need some of the same stock as `lines`, and that could be served now. The
+ * oldest comes first.
+ */
 export const satisfiableCompetingEntries = (market: Market, lines: readonly Line[]): readonly ListEntry[] =>
   [...market.entries.values()].filter(
     (entry) => competeForStock([entry], lines) && market.fits([entry], entry.customer),
   );
 
-/** The first of the entries for which there would be too few units after these lines. */
+/** Returns the first waiting-list entry that could no longer be served if `lines` were sold first. */
 export const firstOvertakenEntry = (market: Market, lines: readonly Line[], entries: readonly ListEntry[]) =>
   entries.find((entry) => market.hasStock(lines) && !market.hasStock([...lines, entry]));
 
@@ -45,7 +50,7 @@ export class OfferJudge implements Judge {
   readonly #market: Market;
   readonly #names: readonly string[];
   readonly #reached: CountSituation;
-  /** The tick since which each entry has been due its offer. */
+  /** For each waiting-list entry that could be served but has no offer yet, the tick since which that is so. */
   #dueSince = new Map<ListEntry, number>();
 
   constructor(market: Market, { names }: Recording, reached: CountSituation) {
@@ -141,7 +146,10 @@ export class OfferJudge implements Judge {
     );
   }
 
-  /** The stocks that have more free units after the command, not counting the offers that it makes. */
+  /**
+   * Returns the names of the items whose free units this command has increased, before subtracting the offers that it
+   * made.
+   */
   #freedBy({ changes }: Step): readonly string[] {
     const movements = changes.flatMap(({ kind, stock }) => (kind === "hold-offered" ? [] : stock));
     return [...Map.groupBy(movements, ({ id }) => this.#names[id - 1] ?? "")]

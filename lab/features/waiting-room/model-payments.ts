@@ -1,7 +1,8 @@
 /**
  * Checks that each payment ends as one order or one refund, however late and however often its callback comes.
  *
- * An order has the held prices. A refund is due exactly if the stock, a limit, a waiting list or a newer sale requires it.
+ * The order must have the prices of the hold. A late payment must be refunded if, and only if, the hold's units cannot
+ * be taken again because of the stock, a purchase limit, a waiting list or a newer sale.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Judge, Market } from "./model-market.ts";
@@ -39,9 +40,9 @@ export class PaymentJudge implements Judge {
   readonly #market: Market;
   readonly #recording: Recording;
   readonly #reached: CountSituation;
-  /** For each hold: the change that placed its order, or that said that a refund is due. */
+  /** For each hold, keyed by id: the feed's change that placed its order, or that said that a refund is due. */
   readonly #outcomes = new Map<string, FeedChange>();
-  /** Each hold as it was while it was active. */
+  /** The last active state of each hold, keyed by the hold's id. */
   readonly #held = new Map<string, Purchase>();
   /** The position at which each hold's lines were last requested. */
   readonly #askedAt = new Map<string, number>();
@@ -125,7 +126,10 @@ export class PaymentJudge implements Judge {
     return this.#reached("a refund was due for the waiting list");
   }
 
-  /** Every answer follows from the hold's one outcome, and from the values in the payment's first callback. */
+  /**
+   * Checks the answer to one payment callback. The answer must follow from the hold's outcome (an order or a refund),
+   * and from the amount and version in the first callback for that payment.
+   */
   #checkAnswer({ asked }: CallOf<"pay">, callback: CallOf<"pay">): void {
     const { data, error } = callback;
     if (!isDeepStrictEqual(asked, callback.asked)) this.#reached("a payment was repeated with other values");

@@ -1,8 +1,9 @@
 /**
- * Checks the queue's replies against the published seed, and against the admission thresholds that the log had by then.
+ * Checks the replies of a sale's queue against the sale's published lottery seed, and against the admissions that were
+ * in the log at the time of each reply.
  *
- * Every rank follows from the seed. Buyers are admitted in the order of their ranks, and a rank changes only after a missed
- * admission. Nobody's turn comes during a long pause.
+ * Every buyer's rank must follow from the seed. Buyers are admitted in the order of their ranks, and a rank changes
+ * only after a missed admission. No buyer may be admitted during a long polling pause that the queue told them to make.
  */
 import { createHmac, hash } from "node:crypto";
 import type { Judge, Market, Sale } from "./model-market.ts";
@@ -21,8 +22,8 @@ type CountSituation = (situation: (typeof queueSituations)[number]) => void;
 type Visit = CallOf<"queue">;
 
 /**
- * The maximum error of a front-end's estimate of the market's time, unless a fault hit the front-end just as it learned
- * of the sale.
+ * By how many seconds a front-end may misjudge a buyer's arrival time, since it only estimates the market's clock. The
+ * error can be larger if a fault hit the front-end just as it learned of the sale.
  */
 const arrivalErrorSeconds = 2;
 const lateBuyersMin = 5;
@@ -57,7 +58,10 @@ export function queueJudge(market: Market, recording: Recording, reached: CountS
   };
 }
 
-/** The seed that the sale finally revealed. Its hash was public from the start. */
+/**
+ * Returns the lottery seed that the sale revealed. Checks that the seed matches the hash published at the start, and
+ * that it stayed secret until the opening.
+ */
 function seedOf({ shown, opensAt }: Sale, { calls, log }: Recording): string {
   const answers = callsOf(calls, "sale").filter(({ data }) => data?.name === shown.name);
   const seed = answers.findLast(({ data }) => data?.seed !== undefined)?.data?.seed;
@@ -100,8 +104,9 @@ function checkVisit(
 }
 
 /**
- * A polling pause longer than a quarter of the admission period must end before the buyer's turn. Before the opening,
- * it must end before anybody's turn, because it would otherwise reveal the buyer's lottery number.
+ * Checks the polling pause (`retryIn`) that the queue gave a buyer. A pause longer than a quarter of the admission
+ * period must end before the buyer is admitted. Before the sale opens, it must end before anybody is admitted, because
+ * its length would otherwise reveal the buyer's lottery number.
  */
 function checkPause(sale: Sale, visit: Visit, reached: CountSituation): void {
   const { rank = 0, retryIn = 0 } = visit.data ?? {};
@@ -116,7 +121,10 @@ function checkPause(sale: Sale, visit: Visit, reached: CountSituation): void {
   reached("a buyer's turn came after a long pause");
 }
 
-/** Buyers who arrive before the opening are ranked by lottery. Later buyers follow in the order of their arrival. */
+/**
+ * Checks that buyers who arrive before the opening are ranked by lottery, and that later buyers follow in the order of
+ * their arrival.
+ */
 function checkArrivals(
   sale: Sale,
   visits: readonly Visit[],

@@ -1,6 +1,6 @@
 /**
- * Checks reads of the scarce goods. A read must match the stock at its own log position, and at the newest position
- * seen before it began.
+ * Checks reads of the scarce goods. A read must show the stock at the log position in its reply. If any client had seen
+ * a later position before the read began, it must also match the stock at that position.
  */
 import { goods } from "./model-goods.ts";
 import type { Judge, Market } from "./model-market.ts";
@@ -19,7 +19,7 @@ export function readJudge(market: Market, { calls }: Recording): Judge {
       }
     },
     end() {
-      // Calls are in the order of their ends.
+      // `calls` is sorted by end time, so a running maximum gives the newest position seen at each time.
       let newest = 0;
       const seen = calls.map(({ end, position = 0 }) => {
         newest = Math.max(newest, position);

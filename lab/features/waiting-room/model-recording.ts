@@ -1,6 +1,7 @@
 /**
- * The input for the models of sales, waiting lists and late payments: the requests of simulated clients, the feed of
- * changes, and the log's ticks and thresholds. The feed puts all changes in order, so no model has to search for one.
+ * The recording of a simulated run that the models of sales, waiting lists and late payments check. It contains the
+ * clients' requests and replies, the change feed, and the log's ticks and `admit` commands. The feed gives the order of
+ * all changes, so the models need no linearizability search.
  */
 
 export interface Line {
@@ -20,7 +21,7 @@ export interface Purchase {
   readonly customer?: string;
   readonly reference?: string;
   readonly offer?: boolean;
-  /** The hold that an order was made of. */
+  /** For an order that was made from a hold, the id of that hold. */
   readonly hold?: string;
 }
 
@@ -59,7 +60,10 @@ export interface FeedChange {
   readonly position: number;
   readonly kind: string;
   readonly stock: readonly { readonly id: number; readonly quantity: number }[];
-  /** Only the operator sends credentials. */
+  /**
+   * The author of the change. It is set only for the operator's changes, because no other client in these runs sends
+   * credentials.
+   */
   readonly by?: unknown;
   readonly hold?: Purchase;
   readonly order?: Purchase;
@@ -71,7 +75,10 @@ export interface FeedChange {
   readonly reference?: string;
 }
 
-/** A request for units. Its `reference` is unique, and so is the `hold` whose lines it changes. */
+/**
+ * A request for units: an order, a new hold, or a change of a hold's lines. The models match it to the change feed by
+ * its unique `reference`, or by `hold`, since each hold is changed at most once.
+ */
 export interface Claim {
   readonly customer: string;
   readonly lines: readonly Line[];
@@ -80,7 +87,7 @@ export interface Claim {
   readonly hold?: string;
 }
 
-/** The callback for a payment, whose id is `reference`. */
+/** A payment provider's callback, which reports that a hold was paid. `reference` identifies the payment. */
 export interface Payment {
   readonly hold: string;
   readonly reference: string;
@@ -117,13 +124,16 @@ export interface CallOf<Kind extends keyof Requests> {
 }
 export type Call = { [Kind in keyof Requests]: CallOf<Kind> }[keyof Requests];
 
-/** Nobody from `rank` on is admitted before the tick `until`. */
+/** A promise of a sale's queue: no buyer with this `rank` or a later one is admitted before the tick `until`. */
 export interface Barrier {
   readonly rank: number;
   readonly until: number;
 }
 
-/** What an `admit` says of the sale that was created at the position `sale`. It admits the ranks below `below`. */
+/**
+ * The part of an `admit` command that concerns one sale: it admits all buyers whose rank is less than `below`. `sale`
+ * is the log position at which the sale was created.
+ */
 export interface Threshold {
   readonly sale: number;
   readonly below: number;
@@ -140,7 +150,7 @@ export interface LoggedCommand {
   /** The market's time, in Unix milliseconds. */
   readonly time: number;
   readonly isTick: boolean;
-  /** The thresholds of an `admit` command. */
+  /** Set only for an `admit` command: up to which rank it admits buyers, for each sale. */
   readonly thresholds?: readonly Threshold[];
 }
 
@@ -158,7 +168,7 @@ export interface Recording {
 export const callsOf = <Kind extends keyof Requests>(calls: readonly Call[], kind: Kind) =>
   calls.filter((call): call is Extract<Call, { readonly kind: Kind }> => call.kind === kind);
 
-/** Throws unless the rule holds. `evidence` is included in the error. */
+/** Throws an error with the message `rule` unless `holds` is true. The `evidence` values are appended as JSON. */
 export function assertRule(holds: boolean, rule: string, ...evidence: readonly unknown[]): asserts holds {
   if (!holds) throw new Error([rule, ...evidence.map((each) => JSON.stringify(each))].join("\n"));
 }

@@ -1,4 +1,7 @@
-/** What the answers of the queues say about each ticket. A ticket's text is not read. */
+/**
+ * Derives each waiting-room ticket's sale, customer and rank from the queue's replies. Tickets are treated as opaque,
+ * and are never decoded.
+ */
 import { assertRule, callsOf, type Recording } from "./model-recording.ts";
 
 /** The number of possible lottery numbers. A rank is the arrival second times this constant, plus the lottery number. */
@@ -6,7 +9,10 @@ export const lotteryNumberCount = 2 ** 28;
 
 export const arrivalOf = (rank: number): number => Math.floor(rank / lotteryNumberCount);
 
-/** The arrival second: 0 before the opening, 1 in the first second after it, and so on. */
+/**
+ * Converts a time to the arrival second that is part of a buyer's rank: 0 before the sale opens, 1 in the first second
+ * after the opening, and so on.
+ */
 export const secondOf = (time: number, opensAt: number): number =>
   Math.max(0, 1 + Math.floor((time - opensAt) / 1_000));
 

@@ -1,4 +1,4 @@
-/** Bugs in the waiting room of a sale. */
+/** Deliberate bugs in a sale's waiting room. The simulator must detect each of them. */
 import { type MutantTable, requiringScarceGoods } from "../../sim/mutant.ts";
 
 export const mutants: MutantTable = requiringScarceGoods({

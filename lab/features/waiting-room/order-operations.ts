@@ -1,4 +1,7 @@
-/** Adds the orders of scarce goods to the history, so that the usual checkers find no number and no cancellation unexplained. */
+/**
+ * Converts the orders and cancellations of scarce goods into operations of the shared history. Without them, the
+ * general history checkers would find gaps in the order numbers, and unexplained cancellations.
+ */
 import type { Operation } from "../../check/history.ts";
 import { goods } from "./model-goods.ts";
 import type { Recording } from "./model-recording.ts";
@@ -14,7 +17,8 @@ export function orderOperations({ feed, calls }: Recording): readonly Operation[
     if (order === undefined || !order.lines.some(({ name }) => name in goods)) return [];
     const lines = order.lines.map(({ name: item, quantity }) => ({ item, quantity }));
     const asked = { client, op: kind === "order-placed" ? "order" : "cancel", side: "buy", lines } as const;
-    // A read of the order reports this position too, so take the earliest request: it is the one that placed the order.
+    // A repeated callback that returns the same order reports this position too. Take the earliest request, which is
+    // the one that placed the order.
     const [call] = byPosition.get(position)?.toSorted((a, b) => a.start - b.start) ?? [];
     if (call === undefined) return [{ ...asked, start: 0, end: null, status: null }];
     const [start, end] = [Math.floor(call.start * 1e6), Math.floor(call.end * 1e6)];

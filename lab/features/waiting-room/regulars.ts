@@ -1,4 +1,7 @@
-/** A few customers who buy scarce goods without a ticket again and again, and join the waiting list when they are refused. */
+/**
+ * A few simulated customers who repeatedly try to buy scarce goods without a waiting-room ticket, and join the item's
+ * waiting list when they are refused.
+ */
 
 import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Checkout } from "./checkout.ts";
@@ -20,7 +23,7 @@ const wantedItems = [
   "Gift",
 ] as const;
 const holdDurations = [1, 2] as const;
-/** How often a customer looks at their entry. */
+/** How many times a customer polls their waiting-list entry for an offer. */
 const entryPolls = 3;
 const writeOffChance = 0.15;
 
@@ -60,7 +63,10 @@ export class Regulars {
       await store.ask("other", {}, jsonRequest("PATCH", store.clients.pathOf(name), { delta }));
   }
 
-  /** Joins the list, and resolves with the offer if it comes soon. Otherwise the customer leaves, or forgets the entry. */
+  /**
+   * Joins the item's waiting list, and resolves to the offer if one comes soon. Otherwise the customer leaves the list,
+   * or abandons the entry.
+   */
   async wait(customer: string, line: Line): Promise<Purchase | undefined> {
     const store = this.#store;
     const { schedule } = store.clients;

@@ -1,4 +1,7 @@
-/** The simulated operator, who runs one sale after another, and changes the prices and terms of the scarce goods. */
+/**
+ * The simulated operator, who runs one sale after another. Meanwhile it changes the prices of the scarce goods, retires
+ * an item for a while, and pauses waiting-list offers.
+ */
 import { jsonRequest } from "../../sim/market/writes.ts";
 import { epochMs } from "../../sim/modules/clock.ts";
 import type { Request } from "../../sim/modules/http.ts";
@@ -49,12 +52,14 @@ export class Seller {
       const buyers = Array.from({ length: earlyBuyers + lateBuyers }, (_, i) => this.#bringBuyer(sale, i));
       await this.#ask(sale, { method: "GET", url: `/sales/${sale}` });
       await this.#supervise(sale);
-      // The last sale must serve its whole queue, which would take too long with one buyer at a time.
+      // The last sale must serve its whole queue. Pacing by the scarcest item admits one buyer at a time and would take
+      // too long, so switch to pacing by total stock.
       if (clients.isStopped && pace.pacing)
         await this.#ask(sale, jsonRequest("PATCH", `/sales/${sale}`, { pacing: "total" }));
       if (clients.isStopped) await Promise.all(buyers);
       await this.#ask(sale, jsonRequest("POST", `/sales/${sale}/end`, {}));
-      // What is left may be withheld for the waiting lists, until the next tick offers it.
+      // Try to buy the sale's leftover units right away. The market may withhold them for the waiting lists, until the
+      // next tick makes the offers.
       for (const name of saleStocks) void store.run("regular", () => this.#shop.regulars.shop(name));
       await store.pause(3_000);
       for (const name of saleStocks) await this.#edit(name, { delta: clients.schedule.between(1, 2) });
@@ -73,7 +78,10 @@ export class Seller {
     return this.#shop.regulars.shop("Vinyl-red");
   }
 
-  /** The member tries their admission twice. Their hold soon expires, which leaves the unit to the queue. */
+  /**
+   * Issues a presale admission to a member, who tries to use it for two holds at once. The hold expires after a second,
+   * which leaves the unit to the queue.
+   */
   async #sellToMember(sale: string): Promise<void> {
     const store = this.#store;
     const customer = store.newName("member");

@@ -1,10 +1,10 @@
 /**
- * Some histories also sell scarce goods (model-goods.ts). Sales, waiting lists and late payments compete for the same units,
- * so the clients of all three features start here, and their models judge one recording.
+ * Some simulated runs also sell scarce goods (model-goods.ts). Sales, waiting lists and late payments compete for the
+ * same units. So this file starts the clients of all three features, and their models check one shared recording.
  *
- * These histories differ from the others in three ways. The market forgets an ended hold almost at once, so that
- * payments find their holds in the journal. Wall clocks are corrected regularly, so that sales open. And the usual
- * shoppers act less often, which keeps a history's processor time about the same.
+ * These runs differ from the others in three ways. The market drops an ended hold from memory almost at once, so that
+ * late payments must find their holds in the journal. Wall clocks are corrected regularly, so that sales open. And the
+ * ordinary shoppers act less often, so that a run takes about the same processor time.
  */
 import type { barrierRules } from "../../../src/features/waiting-room/barriers.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
@@ -39,9 +39,9 @@ const situations = [
 type Situation = (typeof situations)[number];
 
 /**
- * The share of eligible histories that sell scarce goods. A history is not eligible if it has other clients with holds,
- * which expect ended holds to be remembered, or sale dates, whose clocks may be off by more than the year for which a
- * queue counts arrivals.
+ * The share of eligible runs that sell scarce goods. Runs with linked items or API keys are not eligible. Nor are runs
+ * with other clients that place holds, because those expect the market to remember ended holds. Nor are runs with sale
+ * dates, whose clocks may be off by more than one year, the longest arrival time that a queue can count.
  */
 const sellingShare = 0.55;
 const sellingSalt = 0x70_616964;
@@ -54,8 +54,8 @@ export const sellsScarceGoods = (seed: number): boolean =>
   seededRandom(seed ^ sellingSalt)() < sellingShare;
 
 /**
- * In some histories a dozen buyers get the long polling pauses of a large crowd, with enough stock that their turn
- * could come during a pause.
+ * Whether this run lowers the waiting room's thresholds so that a dozen buyers are treated like a large crowd. They
+ * then get long polling pauses, while there is enough stock that their turn could come during a pause.
  */
 const isCrowded = (seed: number): boolean => seed % 3 === 0;
 const crowdRules: typeof barrierRules.first = {
@@ -135,7 +135,7 @@ class ScarceGoodsParticipant implements Participant {
       });
     void store.run("seller", async () => {
       await seller.runSales();
-      // After this wait, every entry that the stock can satisfy has its offer.
+      // Wait until every waiting-list entry that the stock can serve has got its offer.
       await clients.http.wait(1_000 * offerWithinTicks);
     });
     repeat("regular", () => regulars.shop());
@@ -172,7 +172,10 @@ class ScarceGoodsParticipant implements Participant {
     for (const operation of orderOperations(recording)) clients.record(operation);
   }
 
-  /** Faults leave wall clocks wrong by days. A sale would not open under such a leader. */
+  /**
+   * Periodically resets the replicas' wall clocks. Injected faults leave clocks wrong by days, and a sale would not
+   * open under a leader with such a clock.
+   */
   #correctClocks(): void {
     const { schedule, replicas } = this.#scene.cluster;
     for (const { machine } of replicas)

@@ -7,7 +7,7 @@ import type { Request } from "../../sim/modules/http.ts";
 import type { Reply } from "../../sim/world/http-client.ts";
 import type { Call, CallOf, Claim, FeedChange, Purchase, Requests } from "./model-recording.ts";
 
-/** The token that the subcommands use. The market stays open to strangers. */
+/** The operator's token, as `bazaar` subcommands send it. Other clients need no credentials in these runs. */
 export const operatorToken = "the-sellers-token";
 
 const retryMs = 300;
@@ -22,7 +22,7 @@ export class Storefront {
   readonly clients: Clients;
   /** The calls, in the order in which they ended. */
   readonly calls: Call[] = [];
-  /** Descriptions of the clients that have not ended. */
+  /** The names of the simulated clients that are still running. */
   readonly running = new Set<string>();
   #lastNumber = 0;
 
@@ -34,7 +34,10 @@ export class Storefront {
     return `${prefix}-${++this.#lastNumber}`;
   }
 
-  /** Runs a client, and resolves when it has finished. The history does not end before that. */
+  /**
+   * Runs a simulated client, and resolves when it has finished. The simulated run does not end while a client is
+   * running.
+   */
   async run(prefix: string, client: (name: string) => Promise<unknown>): Promise<void> {
     const name = this.newName(prefix);
     this.running.add(name);
@@ -42,7 +45,10 @@ export class Storefront {
     this.running.delete(name);
   }
 
-  /** Waits for a random time within the bounds. Once the clients have stopped, the wait is shortened. */
+  /**
+   * Waits for a random time between `leastMs` and `mostMs`. The wait ends early once the run has told its clients to
+   * stop.
+   */
   async pause(mostMs: number, leastMs = 0): Promise<void> {
     const { clients } = this;
     let leftMs = leastMs + clients.schedule.random() * (mostMs - leastMs);
@@ -52,7 +58,10 @@ export class Storefront {
     } while (leftMs > 0 && !clients.isStopped);
   }
 
-  /** Repeats the request under one key until it is answered. The first attempt goes to `port`. */
+  /**
+   * Sends a request until it is answered, and records the call. Retries of a write reuse its idempotency key. The first
+   * attempt goes to `port`.
+   */
   async ask<Kind extends keyof Requests>(
     kind: Kind,
     asked: Requests[Kind][0],
@@ -71,7 +80,7 @@ export class Storefront {
     }
   }
 
-  /** Orders the lines, or holds them for `expiresIn` seconds. */
+  /** Places an order for the lines or, if `expiresIn` is given, a hold that lasts that many seconds. */
   claim(claim: Claim, expiresIn?: number, sign = (request: Request) => request): Promise<CallOf<"claim">> {
     const asked = { ...claim, reference: this.newName("claim") };
     return this.ask(
@@ -81,7 +90,10 @@ export class Storefront {
     );
   }
 
-  /** Call this at most once for each hold. */
+  /**
+   * Changes a hold's lines. Call this at most once for each hold, because the models identify the request by the hold's
+   * id.
+   */
   changeHold(
     { id, customer = "" }: Purchase,
     { lines, ticket }: Omit<Claim, "customer">,
@@ -101,8 +113,9 @@ export class Storefront {
   }
 
   /**
-   * Runs a request that frees units between reads at all front-ends. Caches then contain the slices of cake, and must
-   * drop them if an offer takes cake.
+   * Runs `free`, a request that frees units, and reads the item "Slice" at every front-end before and after it. The
+   * freed units may trigger an offer that also takes cake, and every cache must then drop its "Slice", which is made of
+   * cake.
    */
   async betweenReads(free: () => Promise<unknown>): Promise<void> {
     const readEverywhere = (): void => {

@@ -1,4 +1,4 @@
-/** Random commands about webhooks. */
+/** Generates random webhook commands for property tests. */
 
 import fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
@@ -6,7 +6,7 @@ import type { webhooks } from "../../../src/features/webhooks/feature.ts";
 import { position } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 
-/** Webhooks are known by the positions of their commands, which are low in these tests. */
+/** A webhook's id is the log position of the command that added it. Those positions are low in these tests. */
 const webhookId = fc.integer({ min: 3, max: 12 }).map(position);
 const addCommand: fc.Arbitrary<CommandOf<"add-webhook">> = requestId.map((id) => ({
   kind: "add-webhook",

@@ -41,7 +41,10 @@ export class CourseCluster implements SimulatedSystem {
   readonly catalog: SimProcess;
   readonly frontend: SimProcess;
   readonly frontendPort = frontendAddress.port;
-  /** This list is empty because no disk faults are injected into the published protocol. */
+  /**
+   * The replicas whose disks the fault injector may disturb: none, because the published protocol is simulated without
+   * disk faults.
+   */
   readonly replicas = [];
   /** The trades in progress at each order replica, by its name. */
   readonly #executing = new Map<string, OrderReplica["executing"]>();
@@ -63,7 +66,8 @@ export class CourseCluster implements SimulatedSystem {
     this.catalog = this.#process(catalog, () =>
       startCourseCatalog({ ...common(catalog), role: "catalog", listen: catalog, market }),
     );
-    // Without a cache, clients see errors in the stock directly. With a cache, they can also see stale reads.
+    // Run with or without a cache. Without one, clients see wrong stock directly. With one, they can also see stale
+    // reads.
     const cache = this.schedule.pick([0, 8]);
     this.frontend = this.#process(listen, (host) =>
       startCourseFrontend(
@@ -107,8 +111,8 @@ export class CourseCluster implements SimulatedSystem {
   }
 
   /**
-   * The faults of a model, or all kinds together. In every model the catalog, the front-end and at least one order
-   * replica keep running, and no disk fails.
+   * Chooses the faults to inject: those of the fault model `model`, or all kinds if it is `undefined`. The catalog, the
+   * front-end and at least one order replica always keep running, and no disk fails.
    */
   drawProfile(model: FaultModel | undefined): FaultProfile {
     const { schedule, network } = this;
@@ -153,7 +157,7 @@ export class CourseCluster implements SimulatedSystem {
     );
   }
 
-  /** Units of each item that were taken, from the catalog's file. */
+  /** The units of each item that the catalog has taken from the stock, according to its file. */
   get taken(): ReadonlyMap<string, number> {
     const text = textAt(`${directoryOf(this.catalog.name)}/stock.json`) ?? "";
     const [items = []] = readLines<readonly CourseItem[]>(text).lines;

@@ -1,7 +1,7 @@
 /**
- * One history of the published protocol. A few clients place a few orders while faults are injected. Then everything
- * is repaired, all items and orders are read once more, and the recorded history is checked like those of our own
- * system.
+ * One simulated run of the published protocol. A few clients place a few orders while faults are injected. Then all
+ * faults are repaired, and all items and orders are read once more. The same checkers as for Bazaar then verify the
+ * recorded history.
  */
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import type { HistoryHeader, Recording } from "../../check/history.ts";
@@ -20,7 +20,7 @@ import { type History, type HistoryOptions, PromiseBroken, type World } from "..
 import { CourseCluster } from "./cluster.ts";
 import { type CourseOrderPlan, CourseShoppers } from "./shoppers.ts";
 
-/** The history was rejected; `violations` are the proven violations. */
+/** Thrown if the checkers reject a history. `violations` lists the known kinds of violation that the history proves. */
 export class ViolationFound extends PromiseBroken {
   override readonly name = "ViolationFound";
   readonly violations: readonly ProvenViolation[];
@@ -31,7 +31,10 @@ export class ViolationFound extends PromiseBroken {
   }
 }
 
-/** Items with ample stock. Each order of an item has a different power of four as its quantity (see course-violations.ts). */
+/**
+ * Items with ample stock. Each order of such an item has a different power of four as its quantity, so the stock shows
+ * how often each order was carried out (see course-violations.ts).
+ */
 const plentifulItems = ["Lamp", "Rope", "Chair"];
 const ordersPerItem = 6;
 /** Items with a single unit each, which one client orders. */
@@ -49,7 +52,7 @@ const definition: MarketDefinition = {
   ],
 };
 
-/** All orders of a history, at random times of the fault phase. */
+/** Plans all orders of one simulated run, at random times within its first `ms` milliseconds. */
 function plannedOrders(schedule: Schedule, ms: number): readonly CourseOrderPlan[] {
   const plan = (item: string, quantity: number): CourseOrderPlan => {
     return { item, quantity, dueMs: schedule.now + schedule.random() * 0.9 * ms };
@@ -63,10 +66,10 @@ function plannedOrders(schedule: Schedule, ms: number): readonly CourseOrderPlan
 
 /** Time limit for all answers after the last fault. */
 const recoveryMs = 60_000;
-/** After this time every message has arrived and every timeout has expired. */
+/** How long the run waits before its final reads, so that every message has arrived and every timeout has expired. */
 const restMs = 5_000;
 
-/** About the duration of one order, from front-end to answer. */
+/** Roughly how long one order takes. A fault that is aimed at an order is injected within this time. */
 const orderMs = 6;
 
 export class CourseHistory implements History {

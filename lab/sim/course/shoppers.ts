@@ -1,6 +1,7 @@
 /**
- * Clients of the published protocol. Each sends one request at a time and records a history (lab/check/history.ts)
- * without positions. An order is never retried, because the API has no keys.
+ * Simulated clients of the published protocol. Each sends one request at a time, and records a history
+ * (lab/check/history.ts) without log positions. An order is never retried, because this protocol has no idempotency
+ * keys.
  */
 
 import { parseBody, parseItem, parseOrder, parseRefusal } from "../../../src/client/parse.ts";
@@ -27,7 +28,7 @@ export interface CourseShoppersOptions {
 /** The client's timeout is longer than the time for which the front-end retries. */
 const timeoutMs = 20_000;
 const pauseMs = 150;
-/** Pause before a required read is retried. */
+/** The pause before a failed read is retried, during the final reads of all items and orders. */
 const retryMs = 500;
 
 export class CourseShoppers {

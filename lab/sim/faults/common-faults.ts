@@ -1,4 +1,7 @@
-/** The faults that every simulated system must survive: of its processes, its network and the speed of its disks. */
+/**
+ * The faults that every simulated system must survive: killed and paused processes, network faults, and slow or hung
+ * disks.
+ */
 import type { Machine } from "../machines/machine.ts";
 import type { Fault, Nemesis, SimulatedReplica, SimulatedSystem } from "./nemesis.ts";
 
@@ -7,7 +10,10 @@ function replicaAt({ system: { replicas, schedule } }: Nemesis, machine: Machine
   return replicas.find((replica) => replica.machine === machine) ?? schedule.pick(replicas);
 }
 
-/** Cut connections until a later time. `isCut` is called once for each direction. */
+/**
+ * Cuts the links for which `isCut` returns true, and heals them after a random time. `isCut` is called once for each
+ * direction of a link.
+ */
 function cutWhere(nemesis: Nemesis, isCut: (from: Machine, to: Machine) => boolean): void {
   const { machines, network } = nemesis.system;
   for (const from of machines) {
@@ -102,12 +108,15 @@ export const commonFaults = {
   },
 } satisfies Record<string, Fault>;
 
-/** Time for replicas to catch up before other disks hang; otherwise the lagging and the hung replicas might form a majority. */
+/**
+ * The pause between two disk hangs, in which the affected replicas catch up. Without it, the lagging and the newly hung
+ * replicas together might be a majority.
+ */
 const catchUpMs = 3_000;
 
 /**
- * Until `isOver()`, hang the disks of a minority again and again, most often the leader's. Clients must be answered
- * all the time, so this is the only fault of its history.
+ * Repeatedly hangs the disks of a minority of the replicas, usually including the leader's, until `isOver()` returns
+ * true. The market must keep answering clients throughout, so a run with this fault has no other faults.
  */
 export function hangMinority({ schedule, coverage, replicas }: SimulatedSystem, isOver: () => boolean): void {
   const most = Math.ceil(replicas.length / 2) - 1;

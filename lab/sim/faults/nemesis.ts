@@ -1,7 +1,7 @@
 /**
- * Jepsen's nemesis: injects faults into a simulated system from a seed. The seed decides their kinds, their frequency,
- * and whether they strike at the moments where they do the most harm. The kinds are in common-faults.ts and
- * market-faults.ts.
+ * The fault injector, called a nemesis as in Jepsen. The run's seed decides which kinds of faults it injects, how
+ * often, and whether it aims them at the moments where they do the most harm. The kinds are defined in common-faults.ts
+ * and market-faults.ts.
  */
 
 import type { DiskTimes } from "../machines/disk-times.ts";
@@ -22,7 +22,7 @@ export interface SimulatedReplica {
   readonly leads: boolean;
 }
 
-/** What the nemesis needs of the system that it disturbs. */
+/** The interface through which the fault injector (`Nemesis`) acts on a simulated system. */
 export interface SimulatedSystem {
   readonly schedule: Schedule;
   readonly network: Network;
@@ -30,13 +30,13 @@ export interface SimulatedSystem {
   /** The machines of all processes that exist now. */
   readonly machines: readonly Machine[];
   readonly replicas: readonly SimulatedReplica[];
-  /** End the machine's process between two events. */
+  /** Kills the machine's process. The kill takes effect between two simulated events, never in the middle of one. */
   kill(machine: Machine): void;
   /** Start the machine's process, unless it runs already or should not run. */
   start(machine: Machine): void;
 }
 
-/** A kind of fault. `machine`: the target, if the fault affects a single machine. */
+/** A function that injects one kind of fault. `machine` is the target, if the fault affects a single machine. */
 export type Fault = (nemesis: Nemesis, machine: Machine) => void;
 
 export interface FaultProfile {
@@ -44,9 +44,9 @@ export interface FaultProfile {
   readonly faults: readonly Fault[];
   /** Average interval between faults. */
   readonly everyMs: number;
-  /** Multiplies the duration of faults; 1 if a history takes minutes. */
+  /** A factor for the duration of faults. The default, 1, suits runs that simulate minutes. */
   readonly duration?: number;
-  /** Probability that a fault for all processes really affects all, and not only one. */
+  /** The probability that the fault "kill all" really kills all processes. Otherwise it kills only one. */
   readonly all: number;
   /** The target of the next fault; any machine by default. */
   readonly target?: () => Machine;
@@ -88,7 +88,10 @@ export class Nemesis {
     return this.profile.target?.() ?? this.system.schedule.pick(this.system.machines);
   }
 
-  /** Inject a fault soon, with this probability, because something just happened that it may harm. */
+  /**
+   * With probability `chance`, injects a random fault within the next `withinMs`. Callers use it right after an event
+   * that a fault is likely to harm, such as an order.
+   */
   strike(chance: number, target: () => Machine = () => this.#target(), withinMs = 3): void {
     const { schedule } = this.system;
     if (this.isOver || chance === 0 || !schedule.chance(chance)) return;
@@ -100,14 +103,17 @@ export class Nemesis {
     fault(this, machine);
   }
 
-  /** Runs later, unless the fault phase is over by then. */
+  /** Calls `act` after `ms` virtual milliseconds, unless fault injection has ended by then. */
   later(ms: number, act: () => void): void {
     this.system.schedule.after(ms, () => {
       if (!this.isOver) act();
     });
   }
 
-  /** Draws a duration whose upper bound is a random one of the arguments. */
+  /**
+   * Draws a fault's duration: picks one of the arguments at random, and then a random time up to that many
+   * milliseconds.
+   */
   durationMs(...most: readonly number[]): number {
     const { schedule } = this.system;
     return schedule.random() * schedule.pick(most) * (this.profile.duration ?? 1);

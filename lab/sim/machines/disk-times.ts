@@ -1,15 +1,15 @@
 /**
- * Response times of a simulated disk. Calls without a sync are fast: all calls that arrive before the first of them
- * completes are completed together, in one *round*, so that they cost one event. A sync takes its own time,
- * occasionally a long one. A hung disk completes nothing until it recovers.
+ * Simulates a disk's response times. Calls without a sync are fast, and are batched: all calls that arrive before the
+ * first of them completes finish together, in one *round*, which costs the simulator only one event. Each sync takes
+ * its own time, occasionally a long one. A hung disk completes nothing until it recovers.
  *
- * Callbacks run as events of the machine's process, and are dropped if it ends first.
+ * Callbacks run as events of the machine's process, and are dropped if that process ends first.
  */
 import type { Machine } from "./machine.ts";
 
 /** A disk's latencies, in milliseconds. They may be changed while the disk is in use. */
 export interface DiskLatency {
-  /** Time for a round of calls without a sync: minimum and maximum. */
+  /** The minimum and maximum duration of a disk call that does not sync. */
   quickMs: readonly [least: number, most: number];
   /** Base time of a sync; each takes between half and one and a half times as long. */
   syncMs: number;
@@ -21,7 +21,7 @@ export interface DiskLatency {
 export class DiskTimes {
   readonly machine: Machine;
   readonly latency: DiskLatency;
-  /** Multiplies all times; 1 is the normal speed. */
+  /** A factor for all of this disk's latencies; 1 is the normal speed. */
   slowness = 1;
   #round: (() => void)[] = [];
   #hangsUntil = 0;
@@ -71,7 +71,10 @@ export class DiskTimes {
     else run();
   }
 
-  /** Complete nothing for this time, even if the process ends. If hangs overlap, until the last one ends. */
+  /**
+   * Makes the disk complete no calls for `ms` milliseconds, even if its process restarts meanwhile. Overlapping hangs
+   * last until the last one ends.
+   */
   hang(ms: number): void {
     const { schedule } = this.machine;
     this.#hangsUntil = Math.max(this.#hangsUntil, schedule.now + ms);
@@ -87,12 +90,12 @@ export class DiskTimes {
     this.#release();
   }
 
-  /** Runs the held operations as events of the process. */
+  /** Completes the calls that were blocked by a hang. Their callbacks run as events of the machine's process. */
   #release(): void {
     for (const run of this.#held.splice(0)) this.quick(run);
   }
 
-  /** The process has ended: drop everything that it waits for. */
+  /** Drops all pending callbacks. Called when the machine's process has ended. */
   forget(): void {
     this.#round = [];
     this.#held = [];

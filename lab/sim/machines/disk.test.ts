@@ -96,7 +96,7 @@ longTest(
   },
 );
 
-test("the same seed gives the same disk times and the same losses", async () => {
+test("a simulated disk gives the same latencies, and loses the same data in a power failure, for the same seed", async () => {
   const run = async (seed: number): Promise<string> => {
     const machine = new LogMachine(seed);
     await logOf(machine, 20);
@@ -114,7 +114,7 @@ test("the same seed gives the same disk times and the same losses", async () => 
   assert.notEqual(await run(8), first);
 });
 
-test("data of a failed sync is not made durable by a later one, and a failed sync is fatal to the log", async () => {
+test("on a simulated disk, data whose sync failed can be lost despite a later sync, and the write-ahead log treats the failure as fatal", async () => {
   let lost = 0;
   for (let seed = 1; seed <= 20; seed++) {
     const machine = new LogMachine(seed);
@@ -138,7 +138,8 @@ test("data of a failed sync is not made durable by a later one, and a failed syn
   machine.disk.failNext("fdatasync");
   wal.write({ entries: [entry(6, 1, 10)] }, () => assert.fail("it is not durable"));
   while (machine.failures.length === 0) await machine.pass(1);
-  // The next start must report only what is durable.
+  // After a restart, the log must report only durable entries, so a power failure right afterwards must lose none of
+  // them.
   machine.crash("die");
   const { recovered } = await machine.open();
   machine.crash("losePower");
@@ -161,7 +162,7 @@ test("a hung disk answers after it recovers, and a slow disk answers late", asyn
   assert.ok(machine.schedule.now - slowed >= machine.disk.times.latency.syncMs * 500);
 });
 
-test("a disk that hangs while its process ends keeps hanging for the next process", async () => {
+test("a simulated disk keeps hanging after its process is killed and restarted", async () => {
   const machine = new LogMachine(3);
   const file = await machine.file("/data");
   machine.disk.times.hang(100);
@@ -176,7 +177,7 @@ test("a disk that hangs while its process ends keeps hanging for the next proces
   await machine.pass(1_000);
 });
 
-test("calls after the end of the process are dropped", async () => {
+test("a simulated disk never completes calls that are made after its process has ended", async () => {
   const machine = new LogMachine(5);
   machine.disk.die();
   void machine.files.list("/").then(() => assert.fail("nobody asked"));
@@ -185,7 +186,7 @@ test("calls after the end of the process are dropped", async () => {
   assert.deepEqual(await machine.files.list("/"), []);
 });
 
-test("a flipped bit counts as a torn tail in the last record, and as corruption in an earlier record", async () => {
+test("the write-ahead log treats a flipped bit in its last record as a torn write, and one in an earlier record as corruption", async () => {
   const empty = new LogMachine(1);
   await empty.format();
   assert.equal(empty.disk.flipBit("last-record"), undefined);
@@ -206,7 +207,7 @@ test("a flipped bit counts as a torn tail in the last record, and as corruption 
   }
 });
 
-test("truncating a log removes its end, and wiping removes everything", async () => {
+test("a simulated disk's `truncateLog` fault removes the last log entry, and `loseEverything` removes all files", async () => {
   const machine = new LogMachine(2);
   await logOf(machine, 10);
   assert.ok(machine.disk.truncateLog(5));
@@ -220,7 +221,7 @@ test("truncating a log removes its end, and wiping removes everything", async ()
   assert.deepEqual(await machine.files.list("/"), []);
 });
 
-test("a full disk refuses only writes that need space", async () => {
+test("a full simulated disk refuses writes that need more space than is free, and accepts overwrites", async () => {
   const machine = new LogMachine(2);
   const file = await machine.file("/data");
   await file.pwrite(new Uint8Array(1_000), 0);
@@ -232,7 +233,7 @@ test("a full disk refuses only writes that need space", async () => {
   await file.pwrite(new Uint8Array(1_000), 1_000);
 });
 
-test("votes and markers survive on a simulated disk as on a real one", async () => {
+test("a replica's vote, and its marker that the log is behind, survive a power failure on a simulated disk", async () => {
   const machine = new LogMachine(4);
   const vote = { term: term(3), votedFor: replicaId(2) };
   await writeVote(machine.log, vote);

@@ -1,9 +1,10 @@
 /**
- * The disk of one replica: the files of its write-ahead log, completed after a random virtual time, and its store's
- * file, with the faults that can happen to them. The log's own tests use the same files (replication/wal/doubles/crash-files.ts).
+ * The simulated disk of one replica, with the faults that can happen to it. It holds the files of the write-ahead log,
+ * whose calls complete after a random virtual time, and the database file. The log's unit tests use the same file
+ * implementation (replication/wal/doubles/crash-files.ts).
  *
- * A disk serves one process at a time. Whoever ends the process calls `die` or `losePower`, and `start` before the
- * next process uses the disk. Calls in between are ignored.
+ * A disk serves one process at a time. The code that ends the process must call `die` or `losePower`, and then `start`
+ * before the next process uses the disk. Calls in between are ignored.
  */
 import { CrashFiles, type Operation } from "../../../src/replication/wal/doubles/crash-files.ts";
 import { DiskTimes } from "./disk-times.ts";
@@ -43,13 +44,19 @@ export class SimDisk {
     return logBase(this.files, this.logDirectory).index;
   }
 
-  /** The process has ended. Everything that it wrote survives, synced or not; its pending calls are never completed. */
+  /**
+   * Simulates the end of the disk's process. Everything that the process wrote survives, synced or not; its pending
+   * calls are never completed.
+   */
   die(): void {
     this.#end();
     this.files.die();
   }
 
-  /** The machine has failed. Unsynced data is kept or lost, separately for each sector and each directory change. */
+  /**
+   * Simulates a power failure. Unsynced data is randomly kept or lost, separately for each sector and each directory
+   * change.
+   */
   losePower(): void {
     this.#end();
     this.files.losePower();
@@ -62,23 +69,23 @@ export class SimDisk {
     this.files.off = true;
   }
 
-  /** The next process starts. */
+  /** Makes the disk usable again, for the next process. */
   start(): void {
-    // The last process may have made calls in the same event in which it ended.
+    // Drop the calls that the previous process may have made after its end, within the same simulated event.
     this.times.forget();
     this.store.release();
     this.files.off = false;
   }
 
   /**
-   * The next such call of this process fails with EIO and has no effect. After a failed sync the kernel marks the
-   * pages as clean: the data is not on disk until it is written again.
+   * Makes the current process's next call of `operation` fail with EIO, without effect. After a failed sync, the
+   * simulated kernel marks the pages as clean, so the data is not on disk until it is written again.
    */
   failNext(operation: Operation): void {
     this.#failing.push(operation);
   }
 
-  /** Whether a call that was not made yet will fail. */
+  /** Whether a failure requested by `failNext` is still waiting for its call. */
   get willFail(): boolean {
     return this.#failing.length > 0;
   }
@@ -102,7 +109,7 @@ export class SimDisk {
     this.store.full = false;
   }
 
-  /** See `flipBit` in log-damage.ts. */
+  /** Flips a random bit in the write-ahead log. `flipBit` in log-damage.ts describes the argument and the result. */
   flipBit(where: "last-record" | "middle"): ReturnType<typeof flipBit> {
     return flipBit(this.files, this.times.machine.schedule, where);
   }

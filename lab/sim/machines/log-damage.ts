@@ -1,4 +1,7 @@
-/** Damages a replica's log on a simulated disk. Groups of records are found by their headers. */
+/**
+ * Damages a replica's write-ahead log on a simulated disk. It locates the groups of records to damage by parsing their
+ * headers.
+ */
 import { basename, dirname } from "node:path";
 import { crc32 } from "node:zlib";
 import type { CrashFiles } from "../../../src/replication/wal/doubles/crash-files.ts";
@@ -12,7 +15,7 @@ import {
 } from "../../../src/replication/wal/segment-format.ts";
 import type { Schedule } from "./schedule.ts";
 
-/** One write of log records. */
+/** The location of a group: the log records that were appended by one write. */
 interface Group {
   readonly path: string;
   readonly offset: number;
@@ -20,7 +23,7 @@ interface Group {
   readonly end: number;
 }
 
-/** The groups of one segment, in order. */
+/** Parses the bytes of one log segment file, and returns the locations of its record groups, in order. */
 function groupsOf(path: string, bytes: Uint8Array): Group[] {
   const view = viewOf(bytes);
   const groups: Group[] = [];
@@ -37,7 +40,7 @@ function groupsOf(path: string, bytes: Uint8Array): Group[] {
 
 const numberOf = (path: string): number => segmentNumber(basename(path)) ?? 0;
 
-/** The groups of all segments, the oldest first, without those of logs that were quarantined. */
+/** Returns the record groups of all log segments, the oldest first. Segments of quarantined logs are skipped. */
 export function allGroups(files: CrashFiles): Group[] {
   return files.paths
     .filter((path) => segmentNumber(basename(path)) !== undefined && !path.includes(".set-aside-"))
@@ -57,8 +60,8 @@ export function logBase(
 }
 
 /**
- * Whether the group's checksum, which is chained to that of `previous`, is valid. It is invalid for a torn or damaged
- * group.
+ * Whether a record group's checksum is valid; it is not if the group is torn or damaged. Each checksum is chained to
+ * that of the `previous` group.
  */
 function isIntact(files: CrashFiles, group: Group, previous: Group): boolean {
   const chainOf = ({ path, offset }: Group): number =>
@@ -68,9 +71,11 @@ function isIntact(files: CrashFiles, group: Group, previous: Group): boolean {
 }
 
 /**
- * Flip a bit of a synced group: in the last one, which the next start must treat as a torn tail, or in an earlier one,
- * which is damage. Returns `undefined` and changes nothing if there is no such group, and otherwise whether intact,
- * durable records follow, so that no start can mistake it for a torn tail.
+ * Flips a random bit in a synced group of log records. With "last-record" it damages the last group, which a restarting
+ * replica must treat as a torn write. With "middle" it damages an earlier group.
+ *
+ * Returns "before the end" if intact, durable records follow the damage, so that a replica cannot mistake it for a torn
+ * write, and "at the end" otherwise. Returns `undefined`, and changes nothing, if there is no suitable group.
  */
 export function flipBit(
   files: CrashFiles,

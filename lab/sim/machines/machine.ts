@@ -17,7 +17,7 @@ export class Machine implements EventOwner {
   readonly name: string;
   readonly schedule: Schedule;
   readonly #rate: number;
-  /** Each process's clock starts near zero, as in Node. */
+  /** Chosen at each process start so that the monotonic clock starts near zero, as in Node. */
   #offset = 0;
   /** Offset of the wall clock from true time. */
   wallOffsetMs = 0;
@@ -34,7 +34,10 @@ export class Machine implements EventOwner {
   pauses = 0;
   /** Whether the machine has power. Killing a process does not change this. */
   hasPower = true;
-  /** Called with each error that an event of the process throws. Without it, the error ends the simulation. */
+  /**
+   * Called with each error that an event of the process throws. If no handler is set, such an error ends the
+   * simulation.
+   */
   onError: ((error: unknown) => void) | undefined;
   /** Events that arrived during a pause. */
   readonly inbox: Event[] = [];
@@ -77,8 +80,9 @@ export class Machine implements EventOwner {
   }
 
   /**
-   * Runs the callback now or, if the machine is paused, after the events that already wait. Without a process, the
-   * callback is dropped. `Event` explains `source`.
+   * Runs the callback now or, if the machine is paused, after the events that already wait. If no process is running,
+   * the callback is dropped. `source` identifies where the input came from, such as a connection; inputs of one source
+   * keep their order.
    */
   deliver(run: () => void, source?: object): void {
     if (!this.isRunning) return;
@@ -106,9 +110,9 @@ export class Machine implements EventOwner {
   }
 
   /**
-   * Run the events that arrived during the pause. Timers keep their order, and so do the inputs of each source: what
-   * came through another connection may have arrived later, but be read earlier. Timers come first, inputs come first,
-   * or both are interleaved.
+   * Ends a pause, and runs the events that arrived during it. Timers keep their order, and so do the inputs of each
+   * source. Inputs of different sources are shuffled, as a real process may read its connections in any order. At
+   * random, timers run before the inputs, after them, or interleaved with them.
    */
   resume(): void {
     if (!this.isPaused) return;
@@ -128,7 +132,10 @@ export class Machine implements EventOwner {
     }
   }
 
-  /** Reschedule the same event object, so that its owner can still cancel it. */
+  /**
+   * Schedules an event that a pause has delayed. It runs through the original event object, so that its owner can still
+   * cancel it.
+   */
   #again(event: Event): void {
     const { generation } = this;
     const again = (): void => {

@@ -1,7 +1,7 @@
 /**
- * The simulated network. It delivers data between machines in order on each channel, after a random delay, and models
- * cuts, ended processes and power failures. It promises what TCP promises, and no more: data in flight may be lost
- * when a connection ends, a cut is silent, and the connections of a paused process stay open.
+ * The simulated network. It delivers data between machines after a random delay, in order on each channel, and models
+ * cut links, ended processes and power failures. It guarantees only what TCP does: data in flight may be lost when a
+ * connection ends, a cut link gives no error, and the connections of a paused process stay open.
  */
 import { assert, present } from "../../../src/lib/assert.ts";
 import type { Machine } from "./machine.ts";
@@ -15,9 +15,12 @@ export interface NetworkConditions {
   /** Probability and maximum of an additional delay. */
   delayChance: number;
   delayMs: number;
-  /** Probability that TCP must retransmit, after `resendMs`. */
+  /** The probability that a packet is lost, so that TCP retransmits it and the message arrives `resendMs` later. */
   lossChance: number;
-  /** Raft messages may be lost, duplicated and reordered: the log does not rely on TCP. */
+  /**
+   * The probabilities that a Raft message is lost, duplicated or reordered. Raft must tolerate this, although TCP would
+   * prevent it.
+   */
   dropChance: number;
   duplicateChance: number;
   reorderChance: number;
@@ -57,16 +60,22 @@ export class Channel {
   }
 }
 
-/** What a message contains: bytes that were written to a socket, or an HTTP request, or with `status` its reply. */
+/**
+ * A message's content: either bytes that were written to a socket, or an HTTP message. An HTTP message with `status` is
+ * the reply to `request`.
+ */
 export type Payload =
   | { readonly kind: "bytes"; readonly bytes: Uint8Array; readonly socket: { destroy(): unknown } }
   | { readonly kind: "http"; readonly request: { readonly method: string }; readonly status?: number };
 
-/** Sees each message that has a payload, and can lose it. */
+/** An observer of the network. It sees each message that has a payload, and can drop it. */
 export interface Tap {
-  /** Returns the function to call in place of `arrive`. */
+  /** Called when a message is sent. Returns the function that the network calls on arrival, in place of `arrive`. */
   sent(channel: Channel, payload: Payload, arrive: () => void): () => void;
-  /** The message, identified by the result of `sent`, is on its way. At a cut, this happens only after healing. */
+  /**
+   * Called when a message starts to travel, with its arrival time. `message` is the function that `sent` returned. On a
+   * cut link, this is called only after the link is healed.
+   */
   departed(message: () => void, arrivesMs: number): void;
 }
 
@@ -87,7 +96,7 @@ export class Network {
   readonly #extraMs = new Map<Machine, number>();
   #lag: { readonly from: Machine; readonly to: Machine; readonly untilMs: number } | undefined;
 
-  /** `normal`: conditions without faults that differ from those of a data center. */
+  /** `normal` overrides the fault-free network conditions, which by default are those of a data center. */
   constructor(schedule: Schedule, normal: Partial<NetworkConditions> = {}) {
     this.schedule = schedule;
     this.#normal = { ...normalConditions, ...normal };
@@ -111,7 +120,7 @@ export class Network {
     this.#cuts.set(from, cuts.add(to));
   }
 
-  /** Cut both directions between these machines and all others of `machines`. */
+  /** Cuts the links, in both directions, between the machines in `these` and all other `machines`. */
   partition(these: readonly Machine[], machines: readonly Machine[]): void {
     for (const other of machines) {
       if (these.includes(other)) continue;
@@ -131,7 +140,10 @@ export class Network {
     this.#extraMs.set(machine, ms);
   }
 
-  /** What one machine sends to another within this time arrives only after it. Replaces an earlier lag. */
+  /**
+   * Holds back the messages from one machine to another until `ms` milliseconds from now. Only one such lag exists at a
+   * time, so this replaces any earlier one.
+   */
   lag(from: Machine, to: Machine, ms: number): void {
     this.#lag = { from, to, untilMs: this.schedule.now + ms };
   }
@@ -153,7 +165,10 @@ export class Network {
     this.heal();
   }
 
-  /** `deliver` runs when the message arrives, as an event of the world. */
+  /**
+   * Sends a message over a channel, in order. On arrival, `deliver` runs as a simulator event that belongs to no
+   * machine.
+   */
   carry(channel: Channel, deliver: () => void, payload?: Payload): void {
     const arrive = (payload && this.tap?.sent(channel, payload, deliver)) ?? deliver;
     if (channel.held.length > 0 || this.isCut(channel.from, channel.to)) {
@@ -176,10 +191,7 @@ export class Network {
     this.schedule.after(delayMs, arrive);
   }
 
-  /**
-   * Deliver a message that may be lost, duplicated and reordered: the log does not rely on TCP. Returns how often it
-   * was sent.
-   */
+  /** Sends a Raft message, which may be lost, duplicated or reordered. Returns the number of copies sent: 0, 1 or 2. */
   carryLossy(channel: Channel, arrive: () => void): number {
     const { schedule } = this;
     const { dropChance, duplicateChance, reorderChance, lateMs } = this.conditions;
@@ -200,7 +212,7 @@ export class Network {
     this.#attached.get(machine)?.delete(one);
   }
 
-  /** The machine's process has ended: the operating system closes its ports and connections. */
+  /** Closes a machine's ports and connections, as the operating system does when a process ends. */
   ended(machine: Machine): void {
     for (const [port, { machine: owner }] of this.listening)
       if (owner === machine) this.listening.delete(port);

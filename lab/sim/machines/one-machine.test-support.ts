@@ -1,6 +1,7 @@
 /**
- * A simulated machine for unit tests. Time passes whenever Node has nothing else to do. A test may simply await what
- * runs in virtual time, and then continues as code of the machine's process. Only the newest machine of a file runs.
+ * A simulated machine for unit tests. Virtual time advances whenever Node has nothing else to do, so a test can simply
+ * await simulated operations. After the await, the test continues as code of the machine's process. Only the most
+ * recently created machine in a test file runs.
  */
 import { after } from "node:test";
 import { enterWorld } from "../modules/clock.ts";
@@ -40,7 +41,7 @@ export class OneMachine {
     }
   }
 
-  /** Let the process run this. The test continues as code of the process. */
+  /** Runs `act` as an event of the machine's process. After awaiting it, the test continues as code of that process. */
   run<T>(act: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.schedule.runOn(this.machine, 0, "input", () => void act().then(resolve, reject));

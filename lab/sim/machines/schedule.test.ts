@@ -3,8 +3,8 @@ import { describe, test } from "node:test";
 import { Machine } from "./machine.ts";
 import { Schedule } from "./schedule.ts";
 
-describe("a schedule", () => {
-  test("runs events in order of time, and in order of scheduling if the time is equal", async () => {
+describe("the simulator's scheduler", () => {
+  test("events run in order of time, and in order of scheduling if their times are equal", async () => {
     const schedule = new Schedule(1);
     const ran: string[] = [];
     schedule.after(5, () => ran.push("third"));
@@ -17,7 +17,7 @@ describe("a schedule", () => {
     assert.equal(schedule.now, 10);
   });
 
-  test("settles all promises of an event before the next event", async () => {
+  test("all promise callbacks that an event triggers run before the next event", async () => {
     const schedule = new Schedule(1);
     const ran: string[] = [];
     schedule.after(1, () => {
@@ -31,7 +31,7 @@ describe("a schedule", () => {
     assert.deepEqual(ran, ["awaited", "next"]);
   });
 
-  test("drops events of a process that has ended", async () => {
+  test("the pending events of a simulated process are dropped when that process ends", async () => {
     const schedule = new Schedule(1);
     const machine = new Machine(schedule, { name: "one" });
     const ran: string[] = [];
@@ -47,7 +47,7 @@ describe("a schedule", () => {
     assert.deepEqual(ran, ["of the second generation"]);
   });
 
-  test("keeps events of a paused machine until it resumes, except for cancelled ones", async () => {
+  test("a paused machine's events run when it resumes, unless they were cancelled meanwhile", async () => {
     const schedule = new Schedule(1);
     const machine = new Machine(schedule, { name: "one" });
     const ran: string[] = [];
@@ -64,7 +64,7 @@ describe("a schedule", () => {
     assert.deepEqual(ran, ["first at 5", "second at 5"]);
   });
 
-  test("after a pause, keeps the order of each connection's input, and mixes connections", async () => {
+  test("after a pause, each connection's inputs arrive in order, but different connections are interleaved at random", async () => {
     const orders = new Set<string>();
     for (let seed = 0; seed < 50; seed++) {
       const schedule = new Schedule(seed);
@@ -94,7 +94,7 @@ describe("a schedule", () => {
     ]);
   });
 
-  test("reports an error to the machine whose event threw it, and continues", async () => {
+  test("an error thrown by a machine's event goes to that machine's error handler, and later events still run", async () => {
     const errors: unknown[] = [];
     const schedule = new Schedule(1);
     const machine = new Machine(schedule, { name: "one" });
@@ -112,7 +112,7 @@ describe("a schedule", () => {
     assert.ok(went);
   });
 
-  test("runs the same events synchronously if they use no promises", () => {
+  test("`runNow` runs the due events synchronously in order of time, and rethrows their errors", () => {
     const schedule = new Schedule(1);
     const ran: number[] = [];
     schedule.after(5, () => ran.push(schedule.now));
@@ -125,14 +125,14 @@ describe("a schedule", () => {
     assert.throws(() => schedule.runNow(20), /broken/);
   });
 
-  test("rejects the current run after `fail`", async () => {
+  test("calling `fail` makes the scheduler's `run` reject with that error, and no later event runs", async () => {
     const schedule = new Schedule(1);
     schedule.after(1, () => schedule.fail(new Error("broken")));
     schedule.after(2, () => assert.fail("nothing runs behind it"));
     await assert.rejects(schedule.run(3), /broken/);
   });
 
-  test("has the same hash for the same seed, and another hash for another seed", async () => {
+  test("the hash of a simulated run is the same for the same seed, and differs for another seed", async () => {
     const hashOf = async (seed: number): Promise<number> => {
       const schedule = new Schedule(seed);
       const again = (): void => {
@@ -148,8 +148,8 @@ describe("a schedule", () => {
   });
 });
 
-describe("a machine's clock", () => {
-  test("runs at its own rate from an arbitrary starting value", async () => {
+describe("a simulated machine's monotonic clock", () => {
+  test("a machine with the clock rate 1.05 counts 1,050 ms in one second of virtual time", async () => {
     const schedule = new Schedule(1);
     const machine = new Machine(schedule, { name: "fast", rate: 1.05 });
     const before = machine.clock;

@@ -8,7 +8,10 @@
  */
 import { integerBetween, type Random, seededRandom } from "../../../src/lib/random.ts";
 
-/** A paused process receives timers and input through different channels, so either may come first when it resumes. */
+/**
+ * Whether an event is a timer or an input. When a paused process resumes, either kind may run first, as in a real event
+ * loop.
+ */
 export type EventKind = "timer" | "input";
 
 /** What the schedule needs of a machine. machine.ts explains the fields. */
@@ -28,7 +31,10 @@ export interface Event {
   readonly machine: EventOwner | undefined;
   readonly generation: number;
   readonly kind: EventKind;
-  /** What the input came through, such as a connection; `undefined` for timers, disks and the process itself. */
+  /**
+   * Where an input came from, such as a connection. It is `undefined` for timers, disk calls and the process's own
+   * events.
+   */
   readonly source: object | undefined;
   /** The event's callback, or `undefined` if the event was cancelled. */
   run: (() => void) | undefined;
@@ -38,17 +44,23 @@ function isBefore(a: Event, b: Event): boolean {
   return a.at < b.at || (a.at === b.at && a.number < b.number);
 }
 
-/** The number of events between two turns of Node's own event loop, which reports unhandled rejections. */
+/**
+ * After this many simulated events, the scheduler yields to Node's own event loop, so that unhandled rejections are
+ * reported.
+ */
 const eventsPerTurn = 64;
 
-/** A generation that no machine ever has. */
+/** A process generation that matches no machine's, so that events marked with it are dropped. */
 const noGeneration = -1;
 
 const realImmediate = globalThis.setImmediate;
 
 export class Schedule {
   readonly random: Random;
-  /** Virtual time in milliseconds. No simulated code can read it. */
+  /**
+   * The true virtual time in milliseconds. Simulated production code cannot read it, and sees only its machine's
+   * clocks.
+   */
   now = 0;
   /** The machine whose event is running. */
   machine: EventOwner | undefined;
@@ -88,20 +100,20 @@ export class Schedule {
     if (this.#trace !== undefined) this.#trace(`${this.now.toFixed(1).padStart(10)}  ${line()}`);
   }
 
-  /** Schedule an event of the simulated world. */
+  /** Schedules an event that belongs to no machine, so that kills and pauses do not affect it. */
   after(delayMs: number, run: () => void): Event {
     return this.#add(this.now + delayMs, undefined, "input", run, undefined);
   }
 
   /**
-   * Schedule an event of a machine; dropped if its current process ends first. A pause keeps the order of events with
-   * the same `source`.
+   * Schedules an event of a machine's current process. The event is dropped if that process ends first. Events with the
+   * same `source` keep their order across a pause.
    */
   runOn(machine: EventOwner, delayMs: number, kind: EventKind, run: () => void, source?: object): Event {
     return this.#add(this.now + delayMs, machine, kind, run, source);
   }
 
-  /** End the current run: `run` rejects with `error`. Only the first error counts. */
+  /** Aborts the simulation: the promise returned by `run` rejects with `error`. Errors after the first are ignored. */
   fail(error: unknown): void {
     this.#broken ??= error;
   }
@@ -123,7 +135,8 @@ export class Schedule {
         left = eventsPerTurn;
         realImmediate(turn);
       };
-      // Node runs all microtasks, also those that they add, before the next tick.
+      // Node drains the whole microtask queue before a `nextTick` callback, so all of this event's promises settle
+      // before the next event.
       const settled = (): void => process.nextTick(turn);
       turn();
     });

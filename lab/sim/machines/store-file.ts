@@ -11,7 +11,7 @@ import type { Identity } from "../../../src/storage/sqlite/file/database.ts";
 import { MemoryStore } from "../../../src/storage/store/memory-store.ts";
 import type { DiskTimes } from "./disk-times.ts";
 
-/** Replaces the class of the same name in src/storage/sqlite/file/damage.ts. */
+/** The simulator's stand-in for the error class `StoreDamage` in src/storage/sqlite/file/damage.ts. */
 export class StoreDamage extends OperatingFailure {
   constructor(message: string, cause?: unknown) {
     super("wrong-data", message, { cause });
@@ -26,14 +26,16 @@ export class StoreFile {
   owner: Identity | undefined;
   /** Why the file is unreadable, if it is. The next start must then quarantine it. */
   damage: string | undefined;
-  /** The last damaged file that was quarantined, until its replacement is refilled. */
+  /**
+   * The last damaged database file that was quarantined. It stays set until the new, empty database has been refilled.
+   */
   refilling: QuarantinedFile | undefined;
-  /** The disk has no space for the store. */
+  /** Whether writes to the database fail because the disk is full. */
   full = false;
-  /** The next transaction fails, and so does the store. */
+  /** If set, the next transaction fails, which is fatal to the store. */
   failsToWrite = false;
   isLocked = false;
-  /** Called when the process ends: its current transaction is either durable or lost. */
+  /** Called when the process ends, to decide whether its unfinished transaction becomes durable or is lost. */
   endTransaction: () => void = () => {};
   #setAsides = 0;
 
@@ -48,7 +50,7 @@ export class StoreFile {
       this.damage ??= `${this.path} is damaged (database disk image is malformed)`;
   }
 
-  /** Replace the file by an empty one. Returns `undefined` if there is none. */
+  /** Quarantines the database file, and replaces it by an empty one. Returns `undefined` if there is no file. */
   setAside(reason: string): QuarantinedFile | undefined {
     this.damage = undefined;
     if (this.owner === undefined) return undefined;

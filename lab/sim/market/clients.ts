@@ -11,10 +11,12 @@ import { HttpClient } from "../world/http-client.ts";
 import type { SimCluster } from "./cluster.ts";
 import { KnownItems } from "./order-requests.ts";
 
-/** Client timeouts; some are much shorter than the front-end's. */
+/** Each request gets one of these client timeouts at random. Some are much shorter than the front-end's own timeout. */
 const timeoutsMs = [60, 400, 3_000, 11_000, 11_000] as const;
 const openWritesMax = 200;
-/** Share of requests that put their key in quotes. Both spellings mean the same key. */
+/**
+ * The share of requests that put their idempotency key in quotes. The market must treat both spellings as the same key.
+ */
 const quotedChance = 0.2;
 
 export interface ClientEvents {
@@ -28,7 +30,7 @@ export interface ClientEvents {
 export type Sender = (port: number, request: Request, timeoutMs: number) => Promise<Outcome>;
 
 export interface ClientRequest extends Request {
-  /** The default is `Clients.sender`. */
+  /** Overrides how this request is sent, for example with other credentials. The default is `Clients.sender`. */
   readonly sender?: Sender;
 }
 
@@ -49,7 +51,7 @@ export class Clients {
   #openWrites = 0;
   /** Requests that will be sent again. */
   #retries = 0;
-  /** The lowest order number that no client knows. */
+  /** One more than the highest order number that any client has seen. */
   nextNumber = 0;
   readonly #market: MarketDefinition;
   readonly events: ClientEvents;
@@ -57,7 +59,10 @@ export class Clients {
   readonly #lastChanges = new Map<string, number>();
   /** Once this is set, clients start no new operations. */
   isStopped = false;
-  /** Sends no credentials, unless a feature replaces it. */
+  /**
+   * Sends the requests that have no sender of their own. By default it adds no credentials; a feature's simulation may
+   * replace it.
+   */
   sender: Sender = (port, request, timeoutMs) => this.http.request(port, request, timeoutMs);
 
   constructor({ schedule, coverage, definition, frontendPorts }: SimCluster, events: ClientEvents) {
@@ -94,7 +99,7 @@ export class Clients {
     return `/${this.#market.resource}/${item}`;
   }
 
-  /** The highest position of a change of the item that any client knows; `undefined` if none. */
+  /** The log position of the item's latest change that any client has seen, or `undefined` if there is none. */
   lastChangeOf(item: string): number | undefined {
     return this.#lastChanges.get(item);
   }
@@ -103,7 +108,10 @@ export class Clients {
     return sender(port, request, this.schedule.pick(timeoutsMs));
   }
 
-  /** Send a request that counts as open until its end. */
+  /**
+   * Sends one attempt of a request, with the idempotency key `key`. Until the attempt ends, it counts as in flight for
+   * `isBusy` and `isIdle`.
+   */
   async send(port: number, request: ClientRequest, key?: string): Promise<Outcome> {
     const written = key !== undefined && this.schedule.chance(quotedChance) ? `"${key}"` : key;
     const headers = { ...request.headers, ...(written !== undefined && { "idempotency-key": written }) };
@@ -113,14 +121,14 @@ export class Clients {
     return outcome;
   }
 
-  /** Resolves when it is time to send a request again. */
+  /** Waits `ms` milliseconds before a retry. Meanwhile, `isIdle` is false. */
   async waitToRetry(ms: number): Promise<void> {
     this.#retries++;
     await this.http.wait(ms);
     this.#retries--;
   }
 
-  /** Whether no write is in flight, or will be sent again. */
+  /** Whether no write is in flight, and none is waiting to be retried. */
   get isIdle(): boolean {
     return this.#openWrites === 0 && this.#retries === 0;
   }

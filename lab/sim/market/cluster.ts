@@ -32,14 +32,17 @@ import { OrderReplica } from "./order-replica.ts";
 import type { ReplicaRows } from "./replica-rows.ts";
 
 export interface ClusterEvents extends Pick<ProcessEvents, "died" | "emitted"> {
-  /** A promise was broken; this ends the history. */
+  /** Called when the market has violated a guarantee. This ends the simulated run. */
   broken(error: Error): void;
-  /** What the features find wrong with the rows of a replica. */
+  /** Runs the features' invariants on a replica's stored rows, and returns the first violation, if any. */
   rowProblem(rows: ReplicaRows): string | undefined;
 }
 
 interface ClusterKind {
-  /** Whether an external engine keeps the log. */
+  /**
+   * Whether the replicas keep their log in a simulated external engine, such as etcd, instead of using the built-in
+   * Raft.
+   */
   readonly hasEngine: boolean;
   /** Extra items for the features' own clients, which the shoppers do not trade. */
   readonly otherItems: readonly ItemDefinition[];
@@ -58,7 +61,9 @@ function address(role: Role, id: number): ServiceAddress {
 const addressesOfRole = (role: Role, count: number): ServiceAddress[] =>
   Array.from({ length: count }, (_, i) => address(role, i + 1));
 
-/** Small stocks, few items and low limits, so that orders compete and are refused. */
+/**
+ * Draws a market definition with few items, small stocks and low limits, so that orders compete and some are refused.
+ */
 function definitionOf(schedule: Schedule): MarketDefinition {
   const maxQuantity = schedule.pick([40, 250, 1_000]);
   const maxPerOrder = schedule.pick([undefined, undefined, 8]);
@@ -86,11 +91,14 @@ export class SimCluster implements SimulatedSystem {
   readonly schedule: Schedule;
   readonly network: Network;
   readonly coverage: Coverage;
-  /** The market with the items that the shoppers trade. */
+  /** The market's definition, with only the items that the ordinary shoppers trade. */
   readonly definition: MarketDefinition;
   /** The market with all of its items, including `otherItems`. */
   readonly wholeDefinition: MarketDefinition;
-  /** A log entry holds only one or two orders, so that a batch spans several entries and its leader may die in between. */
+  /**
+   * Whether log entries are limited to one or two orders. A batch then spans several entries, and the leader may die in
+   * the middle of it.
+   */
   readonly hasSmallEntries: boolean;
   readonly catalogs: readonly SimProcess[];
   readonly frontends: readonly SimProcess[];
@@ -105,7 +113,10 @@ export class SimCluster implements SimulatedSystem {
   readonly #invariants: Invariants;
   readonly #isolation: IsolationRules;
   readonly #highestPosition = { value: 0 };
-  /** The processes that have failed since the log was lost, or `undefined` if the log was not lost. */
+  /**
+   * The processes that have stopped with an error since the external engine lost the log, or `undefined` if it has not
+   * lost the log.
+   */
   #failed: Set<SimProcess> | undefined;
 
   readonly hasEngine: boolean;
@@ -166,7 +177,10 @@ export class SimCluster implements SimulatedSystem {
     return this.#highestPosition.value;
   }
 
-  /** From now on replicas may fail, and terms may repeat. Returns a set that collects the failed processes. */
+  /**
+   * Declares that the external engine is about to lose the log. From then on, replicas may stop with an error and Raft
+   * terms may repeat, without failing the run. Returns a set that collects the stopped processes.
+   */
   expectLostLog(): ReadonlySet<SimProcess> {
     this.#failed = new Set();
     return this.#failed;
@@ -222,7 +236,7 @@ export class SimCluster implements SimulatedSystem {
     this.#ended(machine, "die");
   }
 
-  /** The machine stops at once: unsynced data may be lost, and peers are not notified. */
+  /** Simulates a power failure: the machine stops at once, unsynced data may be lost, and peers are not notified. */
   losePower(machine: Machine): void {
     if (!machine.hasPower) return;
     machine.hasPower = false;
@@ -307,7 +321,8 @@ export class SimCluster implements SimulatedSystem {
   #newReplica(self: ServiceAddress): OrderReplica {
     const { wholeDefinition: market } = this;
     const { name, id } = self;
-    // Some markets are created by several commands.
+    // In about a third of the runs, the market is bootstrapped with one item per command, so that bootstrapping takes
+    // several commands.
     const foundingItems = market.maxQuantity === 250 ? 1 : 1_000;
     const limits = { foundingItems, ...(this.hasSmallEntries && { entryWork: 12 }) };
     const process = this.#newProcess(self, (host) => {
@@ -365,7 +380,10 @@ function describeEvent({ kind, ...facts }: ProcessEvent): string {
   return [`*${kind}*`, ...values].join(" ");
 }
 
-/** The members according to the leader of the newest term; `undefined` if its last change is not committed. */
+/**
+ * The Raft group's members according to the leader with the highest term. Returns `undefined` if there is no leader, or
+ * its last membership change is not committed.
+ */
 function committedMembersOf(
   statuses: readonly (ProcessStatus | undefined)[],
 ): readonly GroupMember[] | undefined {

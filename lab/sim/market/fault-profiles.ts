@@ -1,6 +1,7 @@
 /**
- * Which faults a history of the market suffers. Many bugs need several faults of one kind in quick succession, which a
- * uniform choice rarely produces. So most histories have a *theme*: related faults, frequent, and at critical moments.
+ * Chooses which faults a simulated run injects. Many bugs need several faults of one kind in quick succession, which a
+ * uniform choice rarely produces. So most runs have a *theme*: a group of related faults that are injected often, and
+ * at critical moments.
  */
 
 import { commonFaults } from "../faults/common-faults.ts";
@@ -10,14 +11,19 @@ import type { MarketFaults } from "./market-faults.ts";
 
 type FaultKind = keyof typeof commonFaults | keyof MarketFaults["kinds"];
 
-/** A group of related faults. Each field lists possible values, of which a history draws one. */
+/** The settings for a group of related faults. Where a field is a list, each simulated run picks one of its values. */
 interface Theme {
   /** Average interval between faults. */
   readonly everyMs: readonly number[];
-  /** Probability of a fault after a critical event of a process, and after a client was told the result of its order. */
+  /**
+   * The probability of injecting a fault right after a critical event in a process. `onAnswer` is the same for the
+   * moment after a client gets the answer to an order.
+   */
   readonly onEvent?: readonly number[];
   readonly onAnswer?: readonly number[];
-  /** Probability that a fault affects the leader or a front-end, instead of any process. */
+  /**
+   * The probability that a fault targets the leader instead of a random process. `frontend` is the same for front-ends.
+   */
   readonly leader?: readonly number[];
   readonly frontend?: number;
   readonly all?: number;
@@ -36,7 +42,7 @@ const themes = {
   elections: { everyMs: [150, 300, 800], onEvent: [0, 0.05, 0.2], onAnswer: [0, 0.01], leader: [0.3, 0.7] },
   /** This theme produces replicas that have lost data. */
   losses: { everyMs: [800, 2_000], onEvent: [0, 0.05], onAnswer: [0, 0.02], leader: [0.2, 0.6] },
-  /** This theme targets processes with wrong assumptions about time. */
+  /** This theme uses pauses and delays, to expose processes that make wrong assumptions about elapsed time. */
   time: {
     everyMs: [150, 400, 1_000],
     onEvent: [0, 0.1],
@@ -94,7 +100,10 @@ const engineFaults: readonly FaultKind[] = ["resign under a lease", "cut leader 
 const themeChance = 0.7;
 
 export interface MarketProfile extends FaultProfile {
-  /** See `Theme`. */
+  /**
+   * The probabilities of injecting a fault right after a process's critical event, and right after an answer to an
+   * order.
+   */
   readonly onEvent: number;
   readonly onAnswer: number;
 }

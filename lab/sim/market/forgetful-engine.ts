@@ -1,7 +1,8 @@
 /**
- * The end of some histories on an external engine: it loses all of its data, or is restored from a backup that lacks
- * acknowledged orders. Then an operator restarts replicas at random, some with an empty directory. The market must take
- * no further order, and each replica that ran at the time must stop with all orders in its database.
+ * The last phase of some simulated runs with an external log engine, such as etcd. The engine loses all of its data, or
+ * is restored from a backup that lacks acknowledged orders. Then an operator restarts replicas at random, some with an
+ * empty directory. The market must take no further order. Each replica that was not restarted must stop with an error,
+ * and still have all orders in its database.
  */
 import { assert } from "../../../src/lib/assert.ts";
 import { backUpEngine, restoreEngine } from "../modules/engine.ts";
@@ -18,7 +19,10 @@ export interface RecoveredHistory {
   agree(): boolean;
 }
 
-/** How long the market is watched after the loss. This covers the simulated engine's outages and several changes of leader. */
+/**
+ * How long after the engine's data loss the test keeps checking that no order is accepted. It outlasts the simulated
+ * engine's outages and several changes of leader.
+ */
 const watchAfterLossMs = 15_000;
 
 export async function loseEngineData({ cluster, clients, until, agree }: RecoveredHistory): Promise<void> {
@@ -40,7 +44,8 @@ export async function loseEngineData({ cluster, clients, until, agree }: Recover
   })();
   await until("an order is placed after the engine's backup", () => isPlaced && agree());
   const { orders = 0, position = 0 } = cluster.replicas[0]?.process.running?.status() ?? {};
-  // A replica that has lost its own data is only sure to notice missing entries that are older than about a second.
+  // Wait until the supervisor has recorded the order's position, which takes about a second. Before that, a replica
+  // that has also lost its own data might not notice that the log lacks the order.
   await until("the supervisor knows of the order", () => cluster.highestPosition >= position);
 
   schedule.trace(

@@ -1,7 +1,7 @@
 /**
- * One history of the market: the whole system runs under faults drawn from a seed while clients order and read. Then
- * the faults end, and the system must recover within a limited time. Finally checkers that share no code with the
- * product judge the recorded operations.
+ * One simulated run of the market. The whole system runs under faults drawn from a seed, while clients order and read.
+ * Then the faults end, and the system must recover within a time limit. Finally, checkers that share no production code
+ * verify the recorded history of operations.
  */
 
 import { features } from "../../../src/app/features.ts";
@@ -33,13 +33,19 @@ import { replicaRows } from "./replica-rows.ts";
 import { Shoppers } from "./shoppers.ts";
 import type { Participant, Simulation } from "./simulated-feature.ts";
 
-/** The simulations are loaded in the order of the list of features, which decides the order of their random draws. */
+/**
+ * Each feature's simulation hooks. They are loaded in the order of the feature list, because their order determines the
+ * sequence of random draws.
+ */
 const simulations = await loadParts<Simulation>(
   "simulation.ts",
   features.map(({ name }) => name),
 );
 
-/** All processes share the object with the newest rules. Each history begins with these values. */
+/**
+ * A copy of the production values of the latest rules version. A run may override values in the original object, which
+ * all simulated processes share, so each run first restores them from this copy.
+ */
 const productionRules = { ...rulesOf(latestRules) };
 
 /** Time limit for recovery after the last fault: covers leases, elections, state copies and their retries. */
@@ -48,26 +54,36 @@ const digestRetryMs = 100;
 /** Share of histories in which replicas are added and removed. */
 const membershipChangeShare = 0.3;
 /**
- * Share of histories with hanging disks as their only fault. Drawn from a separate generator, so that the other
- * histories do not change.
+ * The share of runs whose only fault is hanging disks. This choice uses a separate random generator, so that it does
+ * not alter the other runs.
  */
 const hungDisksShare = 0.06;
 const hungDisksSalt = 0x68_756e67;
-/** The share of histories on an external engine that end with the engine losing data. It is drawn from a separate generator. */
+/**
+ * Among the runs with an external log engine, the share that end with the engine losing data. This choice uses a
+ * separate random generator.
+ */
 const lossShare = 0.5;
 const lossSalt = 0x6c_6f7373;
 /**
- * The limit for an order while only disks of a minority hang. A leader transfers leadership after three seconds if the
- * other disks hung recently. It may choose a replica whose disk hangs too, and then tries again after another second.
- * The new leader waits for leases to expire, and a client that gave up an attempt retries after a while.
+ * The time within which an order must be answered while only a minority of the disks hang. It allows for the worst
+ * case: a leader whose disk hangs transfers leadership after three seconds if the other disks also hung recently. It
+ * may choose a replica whose disk hangs too, and then tries again after another second. The new leader waits for leases
+ * to expire, and a client whose attempt timed out waits before it retries.
  */
 const answeredWithinMs = 8_000;
 const orderEveryMs = 250;
 /** By this time the market has certainly started. */
 const startedAfterMs = 3_000;
-/** Share of the fault phase in which overtaken orders are the only fault, in histories that have them. */
+/**
+ * In runs with the scenario of overtaken-orders.ts, the share of the fault phase that passes before the other faults
+ * begin.
+ */
 const calmShare = 0.3;
-/** The search doubles the cost of a history, so only one in this many is searched. */
+/**
+ * Only one history in this many also goes through the linearizability search, because that check doubles the cost of a
+ * run.
+ */
 const searchedEvery = 5;
 
 export class MarketHistory implements History {
@@ -137,20 +153,22 @@ export class MarketHistory implements History {
     for (const participant of this.#participants) participant.start?.();
     if (faults && overtakesOrders(seed)) {
       overtakeOrders(this.#cluster, this.clients, this.#shoppers, () => schedule.now >= ms);
-      // Faults begin later here: most of them end the leases, and a front-end without a lease claims no items.
+      // Delay the other faults. Most of them end the front-ends' cache leases, and this scenario needs a front-end that
+      // holds a lease.
       await schedule.run(schedule.now + ms * calmShare);
     }
     if (faults) {
       await schedule.run(schedule.now + 2_000 * schedule.random());
       const isDrawn = seededRandom(seed ^ hungDisksSalt)() < hungDisksShare;
-      // With small log entries the market is slower than its clients, so that orders wait without any fault.
+      // Skip this scenario if log entries are small. The market is then slower than its clients, so orders would miss
+      // the deadline even without a fault.
       if (isDrawn && !this.#cluster.hasSmallEntries) {
         const isOver = (): boolean => schedule.now >= ms;
         hangMinority(this.#cluster, isOver);
         schedule.after(startedAfterMs, () => this.#orderInTime(isOver));
       } else {
         this.#nemesis.start();
-        // With an external engine, the replicas do not vote.
+        // Membership changes apply only to the built-in Raft. With an external log engine, the replicas do not vote.
         if (schedule.chance(membershipChangeShare) && this.#options.hasEngine !== true)
           this.#membershipChanger.start();
       }
@@ -172,7 +190,7 @@ export class MarketHistory implements History {
     }
   }
 
-  /** Place one order after another; each must be answered in time. */
+  /** Keeps placing orders until `isOver()`, and fails the run if one is not answered within `answeredWithinMs`. */
   #orderInTime(isOver: () => boolean): void {
     const schedule = this.#schedule;
     schedule.after(orderEveryMs, () => {
@@ -197,10 +215,14 @@ export class MarketHistory implements History {
     return placed;
   }
 
-  /** Only a disk failure or an outdated incarnation may end a process. */
+  /**
+   * Handles a process that ended with an error. That is allowed only after an injected disk fault, or if the replica's
+   * incarnation number was outdated; the process is then restarted. Any other error fails the run.
+   */
   #died({ machine, name }: SimProcess, error: unknown): void {
     const replica = this.#cluster.replicaAt(machine);
-    // The error may come from the log or from the system. It is blamed on the disk only if a disk fault was injected.
+    // A disk error is an `OperatingFailure` from the log, or a system error with a `code`. It is tolerated only if a
+    // disk fault was injected.
     const isOfDisk = error instanceof OperatingFailure || (error instanceof Error && "code" in error);
     if (error instanceof IncarnationOutdated)
       this.#coverage.reached("a replica had lost count of its incarnations");
@@ -216,8 +238,8 @@ export class MarketHistory implements History {
 
   async #recover(): Promise<void> {
     const { frontendPorts } = this.#cluster;
-    // With small entries, a slow log commits fewer commands than the clients send and repeat. Their backlog can end only
-    // when they stop.
+    // With small log entries, the market may commit commands more slowly than the clients send and retry them. The
+    // backlog then clears only once the clients stop.
     if (this.#cluster.hasSmallEntries) await this.#stopClients();
     // Orders must work again at every front-end.
     const placed = frontendPorts.map((port) => this.#placeOrder(port));
@@ -243,7 +265,9 @@ export class MarketHistory implements History {
     return this.#world.until(what, recoveryMs, condition, status);
   }
 
-  /** Whether the replicas report the same state. Catalogs may lag, because ticks continue. */
+  /**
+   * Whether all replicas report the same position, state hash and leader, and every catalog has reached that position.
+   */
   #agree(): boolean {
     const { replicas, catalogs } = this.#cluster;
     const states = replicas.map(({ process }) => process.running?.status());
@@ -261,7 +285,10 @@ export class MarketHistory implements History {
     return isSame && catalogs.every(hasAll);
   }
 
-  /** Each replica recomputes its hash and sums from its own rows. */
+  /**
+   * Makes each replica recompute its state hash and sums from its stored rows, and asserts that they match. Also runs
+   * the features' final invariants.
+   */
   async #compareStates(): Promise<void> {
     const digests = new Map<string, Digest & { readonly computed: unknown }>();
     // The list is copied, because a replica may still be joining.
@@ -271,7 +298,7 @@ export class MarketHistory implements History {
         void process.running?.digest?.().then(
           (digest) => void digests.set(process.name, digest as Digest),
           (error: unknown) => {
-            // Applied entries are not durable in the store yet.
+            // The replica cannot compute its digest until its applied entries are durable in the store. Retry later.
             if (!(error instanceof OperatingFailure) || error.code !== "unavailable") throw error;
             ask(process, digestRetryMs);
           },
@@ -298,7 +325,7 @@ export class MarketHistory implements History {
     const client = 1_000_000;
     let open = 1;
     void Promise.all(this.#participants.flatMap((each) => each.readEverything?.() ?? [])).then(() => open--);
-    /** Read until there is an answer, and pass it on. */
+    /** Retries `ask` until it yields an answer, and passes that answer to `use`. */
     const read = async <T>(ask: () => Promise<T | undefined>, use: (answer: T) => void = () => {}) => {
       open++;
       let answer = await ask();

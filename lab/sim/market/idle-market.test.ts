@@ -1,10 +1,13 @@
-/** The whole market without clients. Other histories have too many requests to let it quiesce. */
+/**
+ * Tests an idle market in the simulator. The regular simulated runs have so many requests that the market never becomes
+ * idle.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { byDepth } from "../../../src/lib/depth.test-support.ts";
 import type { World } from "../world/world.ts";
 
-// Modules that are replaced or changed must be loaded after this one.
+// Load the module hooks first, so that they apply to the production modules imported below.
 await import("../hooks.ts");
 const { Coverage } = await import("../world/coverage.ts");
 const { HttpClient } = await import("../world/http-client.ts");
@@ -39,7 +42,7 @@ async function startMarket(world: World, frontendSettings: object) {
     void http
       .request(port, request, 10_000)
       .then((outcome) => Object.assign(answer, outcome, { ms: schedule.now - sentMs }));
-    // Small steps let the next request follow at once.
+    // Advance time in 1 ms steps, so that the caller can send its next request right after this answer.
     while (answer.ms === 0) await wait(1);
     return { ms: answer.ms, cache: answer.headers.get("x-cache"), data: JSON.parse(answer.body).data };
   };
@@ -59,7 +62,10 @@ function withMarket(
   }));
 }
 
-/** The leader fails after `idleMs` without requests, and an order follows after `delayMs`. Returns how long it took. */
+/**
+ * Leaves a market idle for `idleMs`, makes its leader fail, and places an order `delayMs` later. Returns the order's
+ * latency, and the number of simulator events in the last idle second.
+ */
 async function failover(seed: number, fault: (typeof faults)[number], idleMs: number, delayMs = 0) {
   const result = { orderMs: 0, stepsBefore: 0 };
   await withMarket(seed, { cache: 64 }, async ({ schedule, network, cluster, wait, send }) => {
@@ -96,7 +102,8 @@ for (const fault of faults)
       const figures = `seed ${seed}: ${JSON.stringify({ awake, idle })}`;
       t.diagnostic(figures);
       assert.ok(idle.stepsBefore < awake.stepsBefore / 2, figures);
-      // Election timeouts are random, and an awake follower's timeout began with the last heartbeat.
+      // Allow 200 ms more: election timeouts are random, and in a busy market a follower's timeout has already been
+      // running since the last heartbeat.
       assert.ok(idle.orderMs < awake.orderMs + 200, figures);
     }
   });
@@ -106,7 +113,7 @@ test("a leader that hangs in an idle market is replaced without any request", as
     assert.ok((await failover(seed, "hung", 33_000, 2_500)).orderMs < 250, `seed ${seed}`);
 });
 
-test("the first read of an idle market fills the cache", async () => {
+test("after a market was idle, its first read of an item or list is a cache miss, and the following reads are hits", async () => {
   for (const seed of seeds)
     await withMarket(seed, { cache: 64 }, async ({ schedule, wait, send }) => {
       for (const url of ["/stocks/Lamp", "/stocks/1", "/stocks"]) {
@@ -121,10 +128,11 @@ test("the first read of an idle market fills the cache", async () => {
     });
 });
 
-test("no read after an order waits for a heartbeat", async () => {
+test("a read that directly follows an order does not wait for the leader's next heartbeat: its median latency is under 10 ms", async () => {
   for (const seed of seeds)
     await withMarket(seed, { cache: 64 }, async ({ schedule, cluster, wait, send }) => {
-      // A follower applies only what it has synced, and some simulated disks take longer than a heartbeat.
+      // Make all disks fast. A follower applies only what it has synced, and some simulated disks take longer than a
+      // heartbeat interval.
       for (const { disk } of cluster.replicas) disk.times.latency.syncMs = 0.5;
       for (const url of ["/stocks", "/stocks?q=lamp", "/stocks/Unknown", "/orders/0", "/orders"]) {
         const times = [];
@@ -139,7 +147,7 @@ test("no read after an order waits for a heartbeat", async () => {
     });
 });
 
-test("without a cache, a read of an item or an order takes one round trip", async () => {
+test("a front-end without a cache answers a read of an item or an order with one round trip to the other processes", async () => {
   for (const seed of seeds)
     await withMarket(seed, { cache: 0 }, async ({ network, cluster, wait, send }) => {
       await send("POST", "/orders", lamp);

@@ -23,7 +23,10 @@ export class Invariants {
   /** The state's hash at each position, and the first replica that reported it. */
   readonly #hashes = new Map<number, { readonly hash: string; readonly by: string }>();
   readonly #progress = new Map<SimProcess, Progress>();
-  /** The process that used an incarnation, by `name incarnation`. */
+  /**
+   * Which run of a replica's process used each incarnation number. The key is the replica's name and the number, joined
+   * by a space.
+   */
   readonly #generations = new Map<string, number>();
 
   constructor(broken: (error: Error) => void, rowProblem: (rows: ReplicaRows) => string | undefined) {
@@ -35,7 +38,10 @@ export class Invariants {
     if (!holds) this.#broken(new Error(message()));
   }
 
-  /** Election safety (Raft, figure 3). */
+  /**
+   * Records a new leader, and checks that no other replica has led the same term (election safety; Raft paper, figure
+   * 3).
+   */
   elected({ name }: SimProcess, term: number): void {
     const other = this.#leaders.get(term) ?? name;
     this.#check(other === name, () => `two leaders in term ${term}: ${other} and ${name}`);
@@ -45,10 +51,10 @@ export class Invariants {
   check(replica: OrderReplica): void {
     const { process, mustRecover, disk } = replica;
     const { name, running } = process;
-    // P7: a replica with a damaged disk reports that before it does anything else.
+    // Guarantee P7: a replica whose disk is damaged must report that before it starts to serve.
     const isSilent = mustRecover && running !== undefined;
     this.#check(!isSilent, () => `${name}'s log was damaged before its end, but it started without a report`);
-    // P3: nothing is oversold. The final digests check that trades add up to the stock.
+    // Guarantee P3: nothing is oversold. Whether the trades add up to the stock is checked at the end of the run.
     for (const { name: item, quantity } of disk.store.rows.rowsOf(itemsTable).values())
       this.#check(quantity >= 0, () => `${item} is oversold: ${name} has ${quantity} of it`);
     const problem = disk.store.rows.copying ? undefined : this.#rowProblem(replicaRows(disk.store.rows));
@@ -91,7 +97,10 @@ export class Invariants {
     );
   }
 
-  /** Otherwise acknowledgements of an earlier process would count for this one. */
+  /**
+   * Checks that no two runs of a replica use the same incarnation number. Otherwise, the earlier run's acknowledgements
+   * would count for the later one.
+   */
   #checkIncarnation(name: string, incarnation: number, generation: number): void {
     const own = `${name} ${incarnation}`;
     const known = this.#generations.get(own) ?? generation;

@@ -15,7 +15,10 @@ interface Isolation {
   readonly since: number;
   /** A marker that changes if the replica was paused or restarted, or the network was healed. */
   readonly mark: string;
-  /** The replica's term once no more messages reach it. The term must not change after that. */
+  /**
+   * The replica's Raft term, noted once no more messages can reach it. The term must not change while the isolation
+   * lasts.
+   */
   term: number | undefined;
 }
 
@@ -32,7 +35,7 @@ export class IsolationRules {
     this.#broken = broken;
   }
 
-  /** Checks both invariants. It must be called regularly. */
+  /** Checks that no isolated replica still leads, or has increased its term. It must be called regularly. */
   check(): void {
     for (const replica of this.#replicas) {
       this.#checkLeader(replica);
@@ -68,7 +71,10 @@ export class IsolationRules {
     return !this.#network.isCut(from.machine, machine);
   }
 
-  /** The isolation if it has lasted for `ms` without interruption, and all messages in flight have arrived. */
+  /**
+   * Tracks how long the replica has been isolated. Returns the isolation's record once it has lasted without
+   * interruption for `ms`, plus the time for messages in flight to arrive.
+   */
   #track(
     of: Map<OrderReplica, Isolation>,
     replica: OrderReplica,

@@ -1,6 +1,7 @@
 /**
- * The faults of a whole market, besides those of every system (common-faults.ts): power, disks, clocks, and sequences of
- * faults that hardly ever occur by chance. Data is destroyed on a minority of the order replicas at a time.
+ * The faults that are specific to a market, in addition to common-faults.ts: power failures, disk errors, clock jumps,
+ * and sequences of faults that hardly ever occur by chance. At any time, data is destroyed on at most a minority of the
+ * order replicas.
  */
 
 import { orderTimes } from "../../../src/protocol/request-deadlines.ts";
@@ -12,7 +13,10 @@ import { cutFromEngine } from "../modules/engine.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { OrderReplica } from "./order-replica.ts";
 
-/** Calls that can fail; the most frequent one is listed twice. */
+/**
+ * The file system calls that a fault can make fail. `fdatasync`, the most frequent call, is listed twice to make it
+ * twice as likely.
+ */
 const failingCalls = [
   "fdatasync",
   "fdatasync",
@@ -48,7 +52,8 @@ const damage = {
   emptyDisk: (replica, { schedule, coverage }) => {
     coverage.reached("a disk was emptied");
     replica.disk.loseEverything();
-    // The next incarnation is numbered by the wall clock: test a clock that shows an earlier time than before.
+    // A replica with an empty disk takes its next incarnation number from the wall clock. Set that clock back, so that
+    // the number may be outdated.
     if (schedule.chance(0.5)) replica.machine.shiftWallClock(-schedule.random() * 1e6);
   },
 } satisfies Record<string, Damage>;
@@ -58,11 +63,14 @@ const machineOf = ({ machine }: { readonly machine: Machine }): Machine => machi
 /** A batch of this many orders may take several log entries. */
 const largeBatchOrders = 5;
 
-/** Time without any sign of damage until a replica is trusted again. */
+/** A damaged replica counts as repaired once it has run this long without reporting recovery or a doubtful log. */
 const repairedAfterMs = 3_000;
 const repairPollMs = 500;
 
-/** Something to do when a client sends at least a given number of orders in one request, and there is a leader. */
+/**
+ * A pending fault. `act` runs when a client next sends at least `orders` orders in one request while the market has a
+ * leader.
+ */
 interface SendTrigger {
   readonly orders: number;
   readonly act: (frontend: Machine, leader: Machine) => void;
@@ -82,7 +90,7 @@ export class MarketFaults {
     this.#isChanging = isChanging;
   }
 
-  /** Whether no replica may have lost data. */
+  /** Whether every replica is intact, which means that all injected data losses have been repaired. */
   get allHealthy(): boolean {
     return this.#damaged.size === 0;
   }
@@ -115,9 +123,9 @@ export class MarketFaults {
     "stop gracefully": (nemesis, machine) => this.#stopGracefully(nemesis, machine),
 
     /**
-     * This fault targets a leader that does not wait for its predecessor's leases. On an external engine, the silence
-     * after a crash outlasts them anyway. So the leader resigns, just after a front-end was cut off that still answers
-     * from its cache.
+     * This fault exposes a new leader that does not wait for its predecessor's cache leases to expire. With an external
+     * log engine, failover after a crash takes longer than a lease anyway. So the leader is stopped gracefully instead,
+     * just after cutting off front-ends that still answer from their caches.
      */
     "resign under a lease": (nemesis) => {
       const { schedule, network, frontends, machines } = this.#cluster;
@@ -132,8 +140,9 @@ export class MarketFaults {
     },
 
     /**
-     * This fault targets a leader that answers reads without asking the engine whether it still leads. It is isolated
-     * with a front-end, and from the engine too, so it does not hear of its successor.
+     * This fault exposes a leader that answers reads without asking the external log engine whether it still leads. The
+     * leader and one front-end are cut off from all other processes and from the engine, so the leader does not learn
+     * of its successor.
      */
     "cut leader from engine": (nemesis) => {
       const { schedule, network, replicas, frontends, machines } = this.#cluster;
@@ -148,10 +157,11 @@ export class MarketFaults {
     "delay and isolate": (nemesis) => {
       const { schedule, coverage, network, frontends } = this.#cluster;
       const { machine } = schedule.pick(frontends);
-      // Delay the arrival of the last lease that the front-end was granted.
+      // Slow the front-end's link, so that its last lease renewal arrives late.
       coverage.reached("a machine that was slow to reach was cut off");
       network.slow(machine, 30 + schedule.random() * 170);
-      // An order must wait for that lease to expire.
+      // Isolate the front-end when the next order is sent. That order must then wait for the front-end's lease to
+      // expire.
       const act = (): void => nemesis.later(0, () => commonFaults.isolate(nemesis, machine));
       nemesis.later(schedule.random() * 600, () => {
         this.#whenSent = { orders: 1, act };
@@ -168,9 +178,9 @@ export class MarketFaults {
     },
 
     /**
-     * All disks fail together, as shared storage does. A log that treats a failed sync as a slow one loses what it does
-     * not write again. The next entry usually rewrites the same sector, so the syncs of an order fail, and the power
-     * fails as soon as the order is answered.
+     * Makes a sync fail on all disks together, as on shared storage. This exposes a log that ignores a failed sync, and
+     * so loses the data unless it writes it again. The next entry usually rewrites the same sector and would hide the
+     * loss. So the syncs fail for one order, and the power fails as soon as that order is answered.
      */
     "fail all syncs": (nemesis) => {
       const { coverage, replicas } = this.#cluster;
@@ -216,9 +226,9 @@ export class MarketFaults {
     },
 
     /**
-     * This fault targets everything that relies on overlapping majorities. Some replicas are partitioned and fall
-     * behind. Of the replicas that have the missing entries, one loses data or restarts, the others go down, and the
-     * lagging replicas come back.
+     * This fault exposes code that wrongly relies on two majorities overlapping. First, some replicas are partitioned
+     * and fall behind. Then, of the up-to-date replicas, one loses data or restarts, and the others go down. Finally
+     * the lagging replicas come back.
      */
     "break quorum overlap": (nemesis) => {
       const { schedule, coverage, network, replicas } = this.#cluster;
@@ -247,9 +257,9 @@ export class MarketFaults {
     },
 
     /**
-     * This fault targets everything that relies on knowing the leader or the time. The leader and a front-end are
-     * isolated together, and one or both are paused until the others have elected a new leader. After they resume they
-     * must not answer from stale state.
+     * This fault exposes code that relies on outdated knowledge of the leader or the time. The leader and a front-end
+     * are isolated together, and one or both are paused until the other replicas have elected a new leader. After the
+     * two resume, they must not answer from stale state.
      */
     "pause isolated leader": (nemesis) => {
       const { schedule, coverage, network, replicas, frontends, catalogs, machines } = this.#cluster;
@@ -266,8 +276,8 @@ export class MarketFaults {
     },
 
     /**
-     * This fault targets batches that are carried out in part: the leader dies in the middle of one, and so does the
-     * front-end, which would send the rest to the next leader.
+     * This fault leaves a batch of orders half done. It kills the leader in the middle of the batch, and also the
+     * front-end, which would otherwise send the rest to the next leader.
      */
     "interrupt batch": (nemesis) => {
       const { schedule, coverage } = this.#cluster;
@@ -281,9 +291,9 @@ export class MarketFaults {
     },
 
     /**
-     * This fault targets everything that relies on an answer. The replicas carry out what a front-end sends, but it
-     * hears nothing of them until after it has given up. Sometimes it still hears the leader, which does not hear the
-     * others either, and resigns.
+     * This fault exposes a front-end that assumes that an unanswered order had no effect. The replicas receive the
+     * front-end's orders, but their replies are cut off until the front-end has timed out. In one variant the front-end
+     * still hears the leader, but the leader hears no follower, and steps down.
      */
     "lose answers": (nemesis) => {
       const { schedule, coverage, network, replicas } = this.#cluster;
@@ -323,7 +333,10 @@ export class MarketFaults {
     },
   } satisfies Record<string, Fault>;
 
-  /** A fault after which a replica may lack what it acknowledged. It is back soon, before others can help it. */
+  /**
+   * Draws a fault after which a replica may lack data that it has acknowledged: a power failure, disk damage or a kill.
+   * After disk damage, the replica restarts before the others can help it to recover.
+   */
   #drawLoss(): Fault {
     const { schedule } = this.#cluster;
     const { flipBit, cutLog, loseLog, emptyDisk } = damage;
@@ -350,7 +363,7 @@ export class MarketFaults {
       if (machine.generation === generation) nemesis.kill(machine);
     };
     schedule.runOn(machine, 0, "input", () => void running.stop().then(() => schedule.after(0, end)));
-    // The supervisor also kills a process that does not stop.
+    // Like the real supervisor, kill a process that has not stopped after 5 s.
     schedule.after(5_000, end);
   }
 
@@ -365,7 +378,10 @@ export class MarketFaults {
     for (const { machine } of this.#cluster.replicas) this.#losePower(nemesis, machine);
   }
 
-  /** Sometimes let the store fall behind first, so that data lost from the log exists nowhere on this machine. */
+  /**
+   * Damages a replica's disk. Sometimes it first blocks the replica's database writes for a while, so that entries lost
+   * from the log are not in the database either.
+   */
   #damageLater(nemesis: Nemesis, machine: Machine, act: Damage): void {
     const { schedule } = this.#cluster;
     const replica = this.#replicaAt(machine);
@@ -381,7 +397,10 @@ export class MarketFaults {
     });
   }
 
-  /** Returns false and does nothing if a majority might then lack acknowledged data. */
+  /**
+   * Stops the replica, damages its disk with `act`, and restarts it after `downMs`. Returns false, and does nothing, if
+   * a majority might then lack acknowledged data.
+   */
   #damage(
     nemesis: Nemesis,
     replica: OrderReplica,
@@ -390,18 +409,18 @@ export class MarketFaults {
   ): boolean {
     const { schedule, replicas } = this.#cluster;
     const lacking = new Set([...this.#damaged, replica]).size;
-    // The replica may have been removed since it was chosen. During a membership change one more replica may soon be
-    // needed.
+    // Skip a replica that was removed since it was chosen. Also cause no damage during a membership change, because the
+    // majority may soon need one more replica.
     if (!replicas.includes(replica) || this.#isChanging() || lacking * 2 >= replicas.length) return false;
     this.#damaged.add(replica);
     this.#awaitRepair(replica, 0);
-    // The process is down meanwhile, because damage is detected at a start.
+    // Stop the process first, because a replica detects damage only when it starts.
     if (schedule.chance(0.5)) this.#cluster.losePower(replica.machine);
     else this.#cluster.kill(replica.machine);
     const wasDamaged = replica.mustRecover;
     replica.mustRecover = false;
     act(replica, this.#cluster);
-    // New damage may hide earlier damage.
+    // The new damage may hide earlier damage, so the replica is no longer required to detect either.
     if (wasDamaged) replica.mustRecover = false;
     nemesis.restartAfter(replica.machine, downMs);
     return true;

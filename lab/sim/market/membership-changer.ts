@@ -1,8 +1,8 @@
 /**
- * Changes the group while a history runs, as `member add` and `member remove` do (processes/supervisor/requests/replica-changes.ts). It
- * adds a replica with an empty disk, waits until the log says that it is a voter, and removes another replica. All
- * processes learn the address of a new replica before the group does, and forget an old one after the group has
- * removed it.
+ * Adds and removes order replicas during a simulated run, as `member add` and `member remove` do
+ * (processes/supervisor/requests/replica-changes.ts). It adds a replica with an empty disk and waits until the log says
+ * that it is a voter, or it removes a replica. All processes learn a new replica's address before it joins the Raft
+ * group, and forget an old address only after the group has removed that replica.
  */
 import type { MemberChange } from "../../../src/protocol/process.ts";
 import type { GroupMember } from "../../../src/protocol/process-events.ts";
@@ -26,8 +26,8 @@ export class MembershipChanger {
   #stopped = false;
 
   /**
-   * `allHealthy` returns true if no replica may have lost data. A data loss together with a removal could break the
-   * majority.
+   * A membership change begins only while `allHealthy` returns true, which means that no replica may have lost data. A
+   * data loss together with a removal could leave no majority with the data.
    */
   constructor(cluster: SimCluster, allHealthy: () => boolean) {
     this.#cluster = cluster;
@@ -35,18 +35,18 @@ export class MembershipChanger {
     this.#everyMs = cluster.schedule.pick([2_000, 8_000, 20_000]);
   }
 
-  /** Whether a change is in progress; it may take effect at any time. */
+  /** Whether a membership change is in progress; it may take effect at any time. */
   get isChanging(): boolean {
     return this.#change !== undefined;
   }
 
-  /** Begin a change after some time. */
+  /** Schedules the next membership change after a random delay. */
   start(): void {
     const { schedule } = this.#cluster;
     schedule.after(schedule.random() * this.#everyMs, () => this.#begin());
   }
 
-  /** Complete the current change and begin no other. */
+  /** Starts no further membership changes. One that is in progress still completes. */
   stop(): void {
     this.#stopped = true;
   }

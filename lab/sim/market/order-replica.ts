@@ -12,14 +12,17 @@ export class OrderReplica implements SimulatedReplica {
   readonly disk: SimDisk;
   /** A disk fault was injected that may end the process or prevent its start. */
   diskFailed = false;
-  /** The log was damaged where the next start must detect it; the replica must then recover. */
+  /**
+   * Set if a fault has damaged the log in a way that the replica must detect at its next start. It is cleared when the
+   * replica reports its recovery.
+   */
   mustRecover = false;
 
   constructor({ id, name }: ServiceAddress, process: SimProcess) {
     this.id = id;
     this.process = process;
     this.disk = new SimDisk(process.machine, `/${name}`);
-    // One slow disk among fast ones creates entries that are durable on some replicas only.
+    // Make some disks much slower than others, so that entries are often durable on only some of the replicas.
     this.disk.times.latency.syncMs *= process.machine.schedule.pick([1, 1, 1, 1, 10, 40]);
     mount(this.disk);
   }

@@ -1,6 +1,6 @@
 /**
- * Random orders of the items that clients know: one or several items, sometimes two lines of one item, by name, id or
- * SKU, with limits near the price.
+ * Draws random orders of the items that clients know. An order has one or more lines, sometimes two for the same item.
+ * A line names its item by name, id or SKU, and may have a price limit near the current price.
  */
 import { present } from "../../../src/lib/assert.ts";
 import type { Operation, OrderedLine } from "../../check/history.ts";
@@ -49,7 +49,10 @@ export interface OrderRequestLine extends OrderedLine {
 export interface OrderRequest {
   readonly side: "buy" | "sell";
   readonly lines: readonly OrderRequestLine[];
-  /** Whether the order is sent in the short form, which allows one line and no ids. */
+  /**
+   * Whether the order is sent in the API's short form, without a `lines` array. That form allows only one line, and no
+   * item ids.
+   */
   readonly short: boolean;
   readonly reference?: string;
 }
@@ -107,7 +110,10 @@ function bySku(schedule: Schedule, { sku }: KnownItem): Pick<OrderRequestLine, "
   return sku !== undefined && schedule.chance(chances.sku) ? { by: { sku } } : {};
 }
 
-/** Usually the last known price or a better offer; otherwise a limit that must be refused. */
+/**
+ * Draws a price limit for an order line. Usually the last known price satisfies it; otherwise it misses that price by
+ * one cent, so that the order should be refused.
+ */
 function limitFor(schedule: Schedule, side: OrderRequest["side"], { priceMinor }: KnownItem): number {
   const leeway = schedule.chance(chances.fairLimit) ? schedule.pick([0, 0, 50]) : -1;
   return Math.max(0, side === "buy" ? priceMinor + leeway : priceMinor - leeway);

@@ -1,7 +1,8 @@
 /**
- * This scenario targets reads that ignore claims (docs/design/caches.md). A front-end takes an order, and hears the
- * leader late, but not so late that it loses its lease. A client sees the order's effect at another front-end, and at
- * once asks the first. This hardly ever occurs by chance.
+ * This scenario exposes a front-end that answers from its cache although it has acknowledged a change in advance (a
+ * *claim*; see docs/design/caches.md). The front-end forwards an order, and the leader's messages to it are delayed,
+ * but not so long that it loses its lease. A client sees the order's effect at another front-end, and at once reads at
+ * the first. This hardly ever occurs by chance.
  */
 import type { Clients } from "./clients.ts";
 import type { SimCluster } from "./cluster.ts";
@@ -10,10 +11,13 @@ import { readItem, readList, readOrder } from "./reads.ts";
 import type { Shoppers } from "./shoppers.ts";
 
 const everyMs = 200;
-/** The added delay. It is shorter than the time that a front-end has to acknowledge an invalidation. */
+/**
+ * How long the leader's messages to the front-end are delayed. It is shorter than the time that a front-end has to
+ * acknowledge an invalidation.
+ */
 const lagMs = 80;
 
-/** Whether the history of this seed has overtaken orders. */
+/** Whether the run with this seed includes the scenario of `overtakeOrders`. */
 export const overtakesOrders = (seed: number): boolean => seed % 3 === 0;
 
 export function overtakeOrders(
@@ -25,7 +29,10 @@ export function overtakeOrders(
   const { schedule, network, coverage, frontendPorts } = cluster;
   const client = shoppers.newClient();
 
-  /** Orders the first item under a claim. The second is changed without that front-end's claim, or not at all. */
+  /**
+   * Orders the item `first` through the delayed front-end, which acknowledges that change in advance. The second item
+   * is sometimes changed too, in ways that this acknowledgement does not cover: by SKU, or through the other front-end.
+   */
   const order = async (late: number, other: number, first: KnownItem, { name, sku }: KnownItem) => {
     const side = schedule.pick(["buy", "sell"] as const);
     let request: OrderRequest = oneItem(first.name, side, 1);

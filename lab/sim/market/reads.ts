@@ -1,4 +1,6 @@
-/** Reads of simulated clients, and how a history records them. */
+/**
+ * The read requests of simulated clients. Each function sends a read, checks the reply, and records it in the history.
+ */
 
 import { parseBody, parseItem, parseItems, parseOrder } from "../../../src/client/parse.ts";
 import { assert } from "../../../src/lib/assert.ts";
@@ -9,7 +11,7 @@ import type { KnownItem } from "./order-requests.ts";
 import { positionOf } from "./retried-write.ts";
 import { factsOf, linesOf, stateOf } from "./writes.ts";
 
-/** Share of reads with `atLeast`. */
+/** The share of item reads that ask for a minimum log position with `?atLeast=`. */
 const atLeastChance = 0.1;
 const byIdChance = 0.2;
 /** Share of lists that filter by the SKU. */
@@ -27,7 +29,10 @@ function assertOk({ status, body }: Reply, what: string): void {
   assert(status === 200, () => `${what}: ${status} ${body}`);
 }
 
-/** Read an item. Resolves with the position that was shown; `undefined` if it was not answered. */
+/**
+ * Reads an item, and records the read. Resolves to the log position in the reply, or to `undefined` if there was no
+ * answer.
+ */
 export async function readItem(
   clients: Clients,
   client: number,
@@ -56,8 +61,8 @@ export async function readItem(
 }
 
 /**
- * Read a possibly stale value with `atLeast`. It is not recorded, because a history contains only linearizable
- * reads.
+ * Reads an item with `consistency=stale` and `atLeast`, and asserts that the reply is at least that new. The read is
+ * not recorded, because a history contains only linearizable reads.
  */
 export async function readLastKnown(clients: Clients, port: number, item: string): Promise<void> {
   const known = clients.lastChangeOf(item);
@@ -79,7 +84,10 @@ export async function readList(clients: Clients, client: number, port: number): 
   else await list(clients, client, port, "", [...items.all]);
 }
 
-/** Search for a part of a name. Returns whether there was an answer. */
+/**
+ * Searches for a random substring of an item's name, and checks the results. Resolves to true, or to `undefined` if
+ * there was no answer.
+ */
 export async function search(
   clients: Clients,
   client: number,
@@ -98,7 +106,10 @@ export async function search(
   return true;
 }
 
-/** Resolves with the names that were listed. `known`: items that the list must contain. */
+/**
+ * Lists items with `query`, records the read, and resolves to the listed names. Asserts that the list contains all
+ * `known` items.
+ */
 async function list(
   clients: Clients,
   client: number,
@@ -145,6 +156,7 @@ function orderFacts({ coverage }: Clients, { body, headers }: Reply): Partial<Op
   const isLastKnown = headers.has("age");
   if (cancelled) coverage.reached("an order was shown as cancelled");
   if (isLastKnown) coverage.reached("an order was shown as it was last known");
-  // Then the reply does not say whether the order has been cancelled since.
+  // A possibly stale reply (one with an `Age` header) does not prove that the order is still uncancelled, so leave
+  // `cancelled` out.
   return { side: order.side, ...factsOf(linesOf(order)), ...(!isLastKnown && { cancelled }) };
 }

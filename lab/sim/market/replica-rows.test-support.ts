@@ -13,8 +13,8 @@ export const lamp: ItemRow = {
 };
 
 /**
- * Makes up a replica's rows at tick 3. `tables` is keyed by table name. Each change is a row of the journal, from
- * position 5 on.
+ * Builds a replica's rows for a test, with the market's clock at tick 3. `tables` is keyed by table name. Each of
+ * `changes` becomes a row of the journal, starting at log position 5.
  */
 export function madeUpRows(
   tables: object,

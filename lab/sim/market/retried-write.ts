@@ -1,7 +1,7 @@
 /**
- * One write request of a simulated client, retried until it is answered. It uses a key of its own, or the key that
- * the front-end assigned. Some requests are repeated after their answer, which must be the same. Some are abandoned
- * after an answer that they certainly had no effect, and then must not have had one.
+ * One write request of a simulated client, retried until it is answered. It uses the client's own idempotency key, or
+ * the one that the front-end assigned. Some requests are repeated after their answer, and must get the same answer.
+ * Some are abandoned after a 503, which says that they had no effect; the checkers then verify that.
  */
 
 import { fields, optionalText } from "../../../src/client/fields.ts";
@@ -35,7 +35,10 @@ export function positionOf({ headers }: Reply): number {
   return position;
 }
 
-/** The fields of a refusal; for an order with several lines also the item that caused it. */
+/**
+ * Extracts from an error reply the fields that the history records. For an order with several lines, they include the
+ * item that caused the refusal.
+ */
 export function refusalOf(
   error: unknown,
   status: number,
@@ -50,7 +53,10 @@ export function refusalOf(
   return { reason, ...(Object.keys(value).length > 0 && { value }), ...(item !== undefined && { item }) };
 }
 
-/** Resolves with the answer; with `undefined` if the client gave up. */
+/**
+ * Sends a write, and retries it until it is answered. Resolves to the recorded operation, or to `undefined` if the
+ * client gave up.
+ */
 export async function writeUntilAnswered(
   clients: Clients,
   options: WriteOptions,
@@ -63,7 +69,7 @@ export async function writeUntilAnswered(
   };
   const began = schedule.now;
   let { key } = options;
-  /** An attempt ended without an answer. */
+  /** Whether an earlier attempt ended without a definite answer, so that the write may have taken effect. */
   let mayHaveHappened = false;
   for (let port = firstPort; schedule.now - began <= retryForMs; port = schedule.pick(ports)) {
     const start = http.nowNs;
@@ -75,7 +81,8 @@ export async function writeUntilAnswered(
       key ??= outcome.headers.get("idempotency-key");
       const operation = recordAnswer(clients, { ...options, key }, outcome, start);
       clients.answered(operation);
-      // The market may forget an assigned key as soon as its answer was delivered.
+      // Only reuse idempotency keys that the client chose. The market may forget a key that it assigned as soon as the
+      // answer is delivered.
       if (options.key !== undefined && schedule.chance(repeatChance))
         void useKeyAgain(clients, { ...options, key: options.key });
       return operation;
@@ -88,7 +95,7 @@ export async function writeUntilAnswered(
       count("an order was not answered");
       const asked = { client: options.client, ...write.asked, ...(key !== undefined && { key }) };
       clients.record({ ...asked, start, end: null, status: null, position: null });
-      // Without a key, the outcome cannot be found out.
+      // Without an idempotency key, the client can neither retry safely nor learn the outcome.
       if (key === undefined) return undefined;
       mayHaveHappened = true;
     } else if (status === 503) {
@@ -110,7 +117,10 @@ export function writeWithKey(clients: Clients, client: number, write: Write): Pr
   return writeUntilAnswered(clients, options, clients.schedule.pick(clients.ports));
 }
 
-/** After the answer: ask for it again, or use the key for a different request, which must be refused. */
+/**
+ * Reuses the idempotency key of an answered write. It either repeats the same request, which must get the same answer,
+ * or sends a different one, which must be refused.
+ */
 async function useKeyAgain(
   clients: Clients,
   options: WriteOptions & { readonly key: string },

@@ -1,7 +1,7 @@
 /**
- * The simulated clients of every history. They order and read through any front-end. *Cross readers* read at one
- * front-end until a value changes, and then at once at all others, which is often earlier than the reply to the order.
- * Instead of an order, writers sometimes do what a feature has added.
+ * The simulated clients that every run has. They order and read through any front-end. *Cross readers* poll an item at
+ * one front-end until it changes, and then at once read it at all others, often before the order that changed it is
+ * answered. Writers sometimes perform a feature's action, such as a cancellation, instead of an order.
  */
 import type { Operation } from "../../check/history.ts";
 import type { Clients } from "./clients.ts";
@@ -11,7 +11,7 @@ import { writeUntilAnswered } from "./retried-write.ts";
 import type { ShopperAction } from "./simulated-feature.ts";
 import { order } from "./writes.ts";
 
-/** Probabilities of many orders or lists at once. */
+/** The probabilities that a client sends a burst of orders, or a burst of list requests, instead of just one. */
 const chances = { burst: 0.03, lists: 0.3 } as const;
 
 export class Shoppers {
@@ -39,7 +39,7 @@ export class Shoppers {
     for (let i = schedule.between(1, 2); i > 0; i--) this.#crossRead(++this.#lastClient, readEveryMs);
   }
 
-  /** A number that no other client has. */
+  /** Returns a new, unique client id. */
   newClient(): number {
     return ++this.#lastClient;
   }
@@ -62,7 +62,10 @@ export class Shoppers {
     else void readItem(this.#clients, client, port, item());
   }
 
-  /** Sometimes many lists at once, and a change while they wait for their turn. */
+  /**
+   * Lists items once or, sometimes, in a burst. A burst is followed by a write, which then happens while list requests
+   * are still queued.
+   */
   #readLists(client: number): void {
     const { schedule } = this.#clients;
     const isBurst = schedule.chance(chances.lists);

@@ -1,4 +1,7 @@
-/** Reads from stored rows where units are, for invariants. It uses none of the product's functions for that. */
+/**
+ * Computes from a replica's stored rows where each item's units are, for the simulator's invariants. It is independent
+ * of the production code's stock logic.
+ */
 import { present } from "../../../src/lib/assert.ts";
 import type { OrderLine } from "../../../src/market/tables/order-line.ts";
 import type { ItemRow } from "../../../src/market/tables/rows.ts";
@@ -26,7 +29,10 @@ export class Tally {
   }
 }
 
-/** What the line's units from `start` to just before `end` have taken. */
+/**
+ * Returns the stock that an order line took, by item and location, including bundle components. `start` and `end`
+ * (exclusive) select a range of the line's units.
+ */
 export function takenBy(line: OrderLine, start = 0, end: number = line.quantity): readonly Units[] {
   return [{ ...line, units: 1 }, ...(line.uses ?? [])].flatMap(({ id, units, from }): Units[] => {
     const quantity = (end - start) * units;
@@ -47,8 +53,8 @@ export type Place = Record<Counter, number> & {
 };
 
 /**
- * The item at each location, with a name for messages. The location `default` has the item's totals minus those of the
- * other selling locations.
+ * Splits an item's stock counters by location, each with a name for error messages. The location `default` gets the
+ * item's totals minus those of the other selling locations.
  */
 export function placesOf({ id, name, places = [], ...sums }: ItemRow): readonly Place[] {
   const rest = (counter: Counter): number =>
@@ -67,16 +73,26 @@ export function placesOf({ id, name, places = [], ...sums }: ItemRow): readonly 
 interface TradedUnits {
   /** The units that customers have. Units that they sold to the market count as negative. */
   readonly kept: readonly Units[];
-  /** What each return gave back, and where it was sent; nowhere, if it was written off. */
+  /**
+   * The units of each return, and the location `to` where they were restocked. `to` is `undefined` if they were written
+   * off.
+   */
   readonly returned: readonly { readonly units: Units; readonly to: string | undefined }[];
 }
 
 /** The state of one unit of a line. A number is the id of the fulfillment that has shipped it. */
 type UnitState = "unshipped" | "returned" | number;
 
-/** A fulfillment ships a line's first unshipped units, preferring those from its location. A return gives back its last shipped or unshipped ones. */
+/**
+ * Replays the orders and the journal to find which units customers have, and which they returned. It follows the
+ * market's rules: a fulfillment ships a line's first unshipped units, preferring those from its location, and a return
+ * takes the line's last shipped or unshipped units.
+ */
 export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): TradedUnits {
-  /** The states of each line's units, only for orders that the journal names. */
+  /**
+   * Maps an order's number to the state of each unit of each line. Only orders with fulfillments or returns in the
+   * journal are included.
+   */
   const states = new Map<number, UnitState[][]>();
   const linesOf = (order: number) => present(orders[order], "a changed order").lines;
   const statesOf = (order: number, line: number): UnitState[] => {
@@ -129,7 +145,7 @@ function replaceFirst(
   for (const i of indexes.slice(0, count)) states[i] = to;
 }
 
-/** Returns the indexes of the units. */
+/** Marks the last `count` shipped (or unshipped) units of a line as returned, and returns their indexes. */
 function returnLast(states: UnitState[], count: number, isShipped = false): readonly number[] {
   const isMeant = (i: number): boolean =>
     isShipped ? typeof states[i] === "number" : states[i] === "unshipped";

@@ -1,4 +1,7 @@
-/** The writes of simulated clients: how each is sent, recorded in a history, and read from its answer. */
+/**
+ * Builds the write requests of simulated clients. A `Write` defines the HTTP request, its record in the history, and
+ * how to parse the reply.
+ */
 
 import { parseOrder } from "../../../src/client/parse.ts";
 import type { Hold, Item, Order } from "../../../src/client/types.ts";
@@ -12,11 +15,17 @@ export interface Write {
   /** The request as a history records it. */
   readonly asked: Omit<Operation, "client" | "start" | "end" | "status" | "key">;
   readonly request: ClientRequest;
-  /** Different requests, for which the same key must be refused. */
+  /**
+   * Similar but different requests. The market must refuse each of them if it is sent with this write's idempotency
+   * key.
+   */
   readonly others: readonly ClientRequest[];
-  /** Reads the history's fields from the data of an answer with status 200. */
+  /** Extracts the fields that the history records from the `data` of a 200 reply. */
   readonly told: (data: unknown) => Pick<Operation, "number" | "value" | "lines" | "hold" | "linked">;
-  /** Reads the history's fields from the error of a refusal, if its reason and item do not say enough. */
+  /**
+   * Extracts the fields that the history records from an error reply. By default, the history records only the standard
+   * fields of a refusal, such as its reason and item.
+   */
   readonly refused?: (error: unknown) => Pick<Operation, "linked">;
 }
 
@@ -24,7 +33,7 @@ export function jsonRequest(method: string, url: string, body: object): Request 
   return { method, url, headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
 }
 
-/** The body of an order. */
+/** Builds the JSON body of an order request. */
 export function orderOf({ side: type, lines, short, reference }: OrderRequest): object {
   const [only] = lines as [OrderRequestLine];
   const more = { type, ...(reference !== undefined && { reference }) };
@@ -67,7 +76,10 @@ function orderVariants(orderRequest: OrderRequest): OrderRequest[] {
   ];
 }
 
-/** The history's fields for an order's lines. A single line without a limit uses the short form. */
+/**
+ * Converts an order's lines to the fields that the history records. A single line without a price limit becomes `item`
+ * and `quantity` instead of `lines`.
+ */
 export function factsOf(
   lines: readonly OrderedLine[],
 ): Pick<Operation, "item" | "quantity" | "lines" | "value"> {
@@ -77,7 +89,7 @@ export function factsOf(
   return { item, quantity, ...(priceMinor !== undefined && { value: { priceMinor } }) };
 }
 
-/** The lines of an order or hold from its answer; the total must match. */
+/** Returns the lines of an order or hold in a reply, and asserts that they add up to its total. */
 export function linesOf({ lines, totalMinor, ...which }: Order | Hold): OrderedLine[] {
   const total = lines.reduce((sum, { quantity, priceMinor }) => sum + quantity * priceMinor, 0);
   const name = "id" in which ? `hold ${which.id}` : `order ${which.number}`;
@@ -97,7 +109,10 @@ export function order(orderRequest: OrderRequest): Write {
   };
 }
 
-/** The fields of an order's answer, which must match the request. */
+/**
+ * Asserts that the order in a reply has the requested lines and reference, and returns the fields that the history
+ * records.
+ */
 function answerFields(
   placed: Order,
   asked: readonly OrderedLine[],

@@ -1,11 +1,14 @@
-/** Wraps src/market/core/apply.ts, so that a history can see commands that no client sent and no reply shows. */
+/**
+ * Wraps src/market/core/apply.ts so that the simulator can observe every applied command, including those that no
+ * client sent, such as ticks.
+ */
 import type { Command } from "../../../src/app/schema.ts";
 import { applyBatch as applyUnwatched } from "../../../src/market/core/apply.ts";
 import type { Item } from "../../../src/market/state/market.ts";
 
 /**
- * Called each time that a replica has applied an entry. `position` is that of the entry's first command. The remaining
- * arguments come from the market's state.
+ * Called each time that a replica has applied a log entry. `position` is that of the entry's first command. `time` and
+ * `items` are the market's clock and items after the entry.
  */
 type Watcher = (commands: readonly Command[], position: number, time: number, items: readonly Item[]) => void;
 

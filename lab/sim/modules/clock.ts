@@ -28,15 +28,15 @@ export function currentMachine(): Machine {
   return machine;
 }
 
-/** Node's timers also wait for at least 1 ms. */
+/** The shortest timer delay. As in Node, shorter delays are raised to it. */
 const timerDelayMsMin = 1;
 const earlyMsMax = 0.9;
 const lateMsMax = 20;
 const lateChance = 0.01;
 
 /**
- * Node's timers use whole milliseconds of a clock that is read once per event-loop turn, so they fire slightly early,
- * and sometimes late.
+ * Draws a timer's error in milliseconds: usually slightly early (negative), and sometimes late. Node's timers behave so
+ * because they use whole milliseconds of a clock that is read once per event-loop turn.
  */
 function lateness({ random }: Schedule): number {
   return random() < lateChance ? random() * lateMsMax : -random() * earlyMsMax;
@@ -116,7 +116,7 @@ export const performance = {
   now: (): number => currentMachine().clock,
 };
 
-/** Every history begins at this moment in 2026. */
+/** The wall-clock time, in Unix milliseconds, at which every simulated run begins. It is in September 2026. */
 export const epochMs = 1_790_000_000_000;
 
 class WallClock extends Date {

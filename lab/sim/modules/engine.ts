@@ -1,8 +1,8 @@
 /**
- * Replaces the connection to an external engine (src/replication/external/open-engine.ts). All processes of a world
- * share one engine in memory. It is linearizable, as the real ones are. The network to it is unreliable: requests and
- * answers are late or lost, a write may arrive again long after its sender gave up, and a machine may not reach the
- * engine for seconds.
+ * Replaces the connection to an external log engine, such as etcd (src/replication/external/open-engine.ts). All
+ * simulated processes share one engine in memory. It is linearizable, as the real ones are. The network to it is
+ * unreliable: requests and answers are late or lost, a write may arrive again long after its sender gave up, and a
+ * machine may not reach the engine for seconds.
  */
 import type { LogIndex } from "../../../src/lib/units.ts";
 import {
@@ -38,7 +38,7 @@ class SharedEngine {
   /** How often the engine's data was replaced. */
   restores = 0;
   readonly watchers = new Set<Watcher>();
-  /** Until when a machine does not reach the engine. */
+  /** For each machine that is cut off from the engine, the virtual time at which that outage ends. */
   readonly outages = new Map<Machine, number>();
 
   isCut(machine: Machine): boolean {
@@ -60,7 +60,7 @@ class SharedEngine {
 
 let shared = new SharedEngine();
 
-/** Call this at the end of a world. */
+/** Discards the simulated engine's state. Call this at the end of a simulated run. */
 export function removeEngine(): void {
   shared = new SharedEngine();
 }
@@ -77,7 +77,10 @@ export function restoreEngine(backup: EngineBackup | undefined): void {
   Object.assign(shared, { record, chunks, texts, restores: shared.restores + 1 });
 }
 
-/** For this long, the machine's requests are lost and it hears of no write. */
+/**
+ * Cuts a machine off from the engine for `ms` milliseconds. Its requests are lost, and its watchers are not notified of
+ * writes.
+ */
 export function cutFromEngine(machine: Machine, ms: number): void {
   const { outages } = shared;
   outages.set(machine, Math.max(outages.get(machine) ?? 0, machine.schedule.now + ms));
@@ -87,7 +90,10 @@ function delayOf({ schedule }: Machine): number {
   return schedule.random() * (schedule.chance(slowChance) ? slowMs : delayMs);
 }
 
-/** Carries out `act` on the engine, unless the request is lost. It happens even if the process ends meanwhile. */
+/**
+ * Simulates one request to the engine, with delays and losses; `act` is its effect. A request that was sent takes
+ * effect even if its process ends meanwhile.
+ */
 function request<T>(act: () => T, isWrite = false): Promise<T> {
   const machine = currentMachine();
   const { schedule, generation } = machine;

@@ -1,4 +1,7 @@
-/** Replaces `node:fs/promises` for simulated production code: a simulated disk needs no directories. */
+/**
+ * Replaces `node:fs/promises` for simulated production code. `mkdir` does nothing, because simulated text files need no
+ * directories.
+ */
 export { appendFile, readFile, writeFile } from "./text-files.ts";
 
 export async function mkdir(): Promise<void> {}

@@ -1,4 +1,7 @@
-/** Replaces processes/frontend/connections/http-listener.ts. Simulated requests arrive parsed, so there are no connections to own. */
+/**
+ * The simulator's stand-in for processes/frontend/connections/http-listener.ts. Simulated requests arrive already
+ * parsed, so it has no connections to manage.
+ */
 import type {
   HttpListener,
   ListenerOptions,

@@ -23,7 +23,10 @@ export interface Request {
   readonly body?: string;
 }
 
-/** The result of a request for the client; `lost`: the connection ended, and the outcome is unknown. */
+/**
+ * The result of an HTTP request, as the client sees it. "refused" means that no server was listening. "lost" means that
+ * the connection ended, so the request may or may not have taken effect.
+ */
 export type Outcome =
   | {
       readonly kind: "reply";
@@ -64,7 +67,7 @@ class ServerResponse extends EventEmitter {
     this.#roundTrip = roundTrip;
   }
 
-  /** Simulated clients read replies immediately. */
+  /** Does nothing: simulated clients read replies immediately, so a reply never times out. */
   setTimeout(): this {
     return this;
   }
@@ -137,7 +140,7 @@ class HttpExchange {
     net.carry(this.#there, arrive, { kind: "http", request });
   }
 
-  /** Called when the process that had the request has ended. */
+  /** Called when the server process that was handling this request has ended. */
   ended(): void {
     if (this.#there.to.hasPower) this.#answer({ kind: "lost" });
   }
@@ -209,16 +212,17 @@ export class Server extends EventEmitter {
         if (request.body !== undefined) message.emit("data", Buffer.from(request.body));
         message.emit("end");
       };
-      // As in Node, the body waits for its reader, which may come only after the caller was checked.
+      // As in Node, the body is emitted only once there is a "data" listener. The front-end may add that listener only
+      // after it has authenticated the caller.
       if (message.listenerCount("data") > 0) flow();
       else message.on("newListener", (event) => event === "data" && queueMicrotask(flow));
     };
-    // Each request has a connection of its own.
+    // Pass `response` as the event's source, so that each request counts as a separate connection.
     this.#machine.schedule.runOn(this.#machine, 0, "input", handle, response);
   }
 }
 
-/** Simulated replies have no status line. */
+/** Empty, because simulated replies have no status line that would need these texts. */
 export const STATUS_CODES: Readonly<Record<number, string>> = {};
 
 export function createServer(_options: unknown, handler: Handler): Server {

@@ -79,8 +79,8 @@ afterEach(() => {
   enterNetwork(undefined);
 });
 
-describe("a simulated connection", () => {
-  test("carries bytes in order", async () => {
+describe("the simulator's TCP sockets", () => {
+  test("a simulated connection delivers bytes in the order in which they were written", async () => {
     world.listen();
     world.dial();
     for (let i = 0; i < 50; i++) world.send(`${i},`);
@@ -89,13 +89,13 @@ describe("a simulated connection", () => {
     assert.ok(world.told.includes("client: connected"));
   });
 
-  test("is refused where nobody listens", async () => {
+  test("connecting to a simulated port without a listener fails with ECONNREFUSED", async () => {
     world.dial();
     await world.wait(100);
     assert.deepEqual(world.told, ["client: ECONNREFUSED", "client: closed"]);
   });
 
-  test("is silent while it is cut, and continues after it is healed", async () => {
+  test("data sent over a cut link does not arrive until the link is healed", async () => {
     world.listen();
     world.dial();
     await world.wait(10);
@@ -108,7 +108,7 @@ describe("a simulated connection", () => {
     assert.equal(world.received, "late");
   });
 
-  test("ends for its peer when a process is killed, but not when the machine loses power", async () => {
+  test("a client does not notice its server's power failure until it sends to the restarted machine, and gets ECONNRESET", async () => {
     world.listen();
     world.dial();
     await world.wait(10);
@@ -125,7 +125,7 @@ describe("a simulated connection", () => {
     assert.equal(world.received, "");
   });
 
-  test("is closed by keep-alive when the peer's machine has restarted", async () => {
+  test("TCP keep-alive closes an idle connection once the peer's machine is back from a power failure", async () => {
     world.listen();
     world.dial();
     await world.wait(10);
@@ -140,7 +140,7 @@ describe("a simulated connection", () => {
     assert.ok(world.told.includes("client: closed"));
   });
 
-  test("ends for a sender whose peer has already closed it", async () => {
+  test("sending on a connection that the peer closed during a network cut fails with ECONNRESET", async () => {
     world.listen();
     world.dial();
     await world.wait(10);
@@ -154,7 +154,7 @@ describe("a simulated connection", () => {
     assert.deepEqual(world.told.slice(-2), ["client: ECONNRESET", "client: closed"]);
   });
 
-  test("is accepted even if the server's process is paused, and its data waits until the process resumes", async () => {
+  test("a connection to a paused server is accepted, and its data is delivered when the server resumes", async () => {
     world.listen();
     await world.wait(10);
     world.server.pause();
@@ -167,7 +167,7 @@ describe("a simulated connection", () => {
     assert.equal(world.received, "hello");
   });
 
-  test("reports how much data waits for a reader that does not read", async () => {
+  test("a socket's `writableLength` counts the backlog while the receiver is paused, and returns to 0 when it resumes", async () => {
     world.listen();
     world.dial();
     await world.wait(10);

@@ -18,7 +18,10 @@ export function enterNetwork(entered: Network | undefined): void {
 
 const currentNetwork = (): Network => present(network, "a network that is simulated");
 
-/** Capacity of both kernels' socket buffers; further data waits in the process. */
+/**
+ * The combined size of the sender's and the receiver's kernel socket buffers. Unread data beyond this counts in
+ * `writableLength`.
+ */
 const socketBufferBytes = 256 * 1024;
 export const frameHeaderBytes = 5;
 /** The number of TCP keep-alive probes, which is libuv's default. */
@@ -56,8 +59,8 @@ export class Socket extends EventEmitter {
   }
 
   /**
-   * The process has ended or closed the socket. Whoever still sends gets a reset from the machine, if that is
-   * running.
+   * Whether this socket's process has ended, or has closed the socket. If the peer still sends, it gets a TCP reset,
+   * provided that this machine has power.
    */
   get isForgotten(): boolean {
     return this.destroyed || this.machine.generation !== this.#generation;
@@ -67,7 +70,10 @@ export class Socket extends EventEmitter {
     return this;
   }
 
-  /** TCP keep-alive: a machine that does not know the connection any more answers with a reset. */
+  /**
+   * Simulates TCP keep-alive probes. The connection is reset if the peer's machine no longer knows it, and times out
+   * after ten unanswered probes.
+   */
   setKeepAlive(_on: boolean, everyMs: number): this {
     let unanswered = 0;
     const probe = (): void => {
@@ -110,7 +116,8 @@ export class Socket extends EventEmitter {
   destroy(error?: Error): this {
     if (this.destroyed) return this;
     this.#finish(error);
-    // Closing a socket with unread data sends a reset instead of an orderly end.
+    // Sometimes send a TCP reset instead of an orderly close, as a kernel does when a socket with unread data is
+    // closed.
     this.#tellPeer(this.machine.schedule.chance(0.2) ? "at once" : undefined);
     return this;
   }
@@ -120,7 +127,7 @@ export class Socket extends EventEmitter {
     if (this.destroyed) return;
     this.destroyed = true;
     const { schedule, hasPower } = this.machine;
-    // A machine without power sends nothing: the peer notices when it sends after the machine has restarted.
+    // A machine without power sends no close. Its peer notices only by sending after this machine has restarted.
     if (hasPower) this.#tellPeer(schedule.chance(0.3) ? "at once" : undefined);
   }
 
@@ -149,7 +156,7 @@ export class Socket extends EventEmitter {
     this.#here(() => this.#finish(failure("ECONNREFUSED", `connect ${port}`)));
   }
 
-  /** Close this side and emit the events later, as an event of their own. */
+  /** Closes this end of the connection. Its "error" and "close" events are emitted asynchronously, as in Node. */
   #finish(error: Error | undefined): void {
     if (this.destroyed) return;
     this.destroyed = true;
@@ -172,7 +179,10 @@ export class Socket extends EventEmitter {
     else this.#network.carry(this.#channel, arrive);
   }
 
-  /** Run as an event of this socket's machine, if its process still runs. */
+  /**
+   * Schedules `run` as an event of this socket's machine. It is dropped if the process has ended, or the socket is
+   * closed by then.
+   */
   #here(run: () => void): void {
     const { machine } = this;
     if (machine.generation !== this.#generation || this.destroyed) return;
@@ -222,7 +232,8 @@ export class Socket extends EventEmitter {
   /** Send each Raft frame separately: it may be dropped, duplicated or reordered. */
   #sendFrames(bytes: Buffer): void {
     const { dropChance, duplicateChance, reorderChance } = this.#network.conditions;
-    // Send the whole buffer together, so that no reordered frame gets between its parts.
+    // No frame can be dropped, duplicated or reordered just now. Send the buffer in one piece, so that a delayed
+    // earlier frame cannot arrive in the middle of it.
     if (dropChance + duplicateChance + reorderChance === 0) {
       this.#sendWhole(bytes);
       return;
@@ -293,7 +304,7 @@ export class Server extends EventEmitter {
     this.#machine.schedule.runOn(this.#machine, 0, "input", accept, socket);
   }
 
-  /** A server is closed when all its connections have ended. */
+  /** Calls the callback of `close` once the server is closing and its last connection has ended. */
   #left(): void {
     const closed = this.#closed;
     if (!this.#closing || this.#open > 0 || closed === undefined) return;

@@ -1,9 +1,10 @@
 /**
- * Replaces production functions that use a replica's disk: the log's file system (replication/wal/node-files.ts), the
- * store's lock (storage/sqlite/file/directory-lock.ts) and the handling of damaged stores (storage/sqlite/file/damage.ts).
+ * Replaces the production functions that use a replica's disk: the log's file system (replication/wal/node-files.ts),
+ * the store's lock (storage/sqlite/file/directory-lock.ts) and the handling of damaged stores
+ * (storage/sqlite/file/damage.ts).
  *
- * Production code does not know machines. So this table finds the disk by its directory. It covers the whole simulated
- * world, of which there is only one at a time.
+ * Production code passes only paths, and knows nothing of simulated machines. So this module maps each top-level
+ * directory to a simulated disk. The map can be global because only one simulation runs at a time.
  */
 import { present } from "../../../src/lib/assert.ts";
 import { OperatingFailure } from "../../../src/lib/failure.ts";

@@ -1,4 +1,4 @@
-/** The production store on simulated threads and files. */
+/** Tests the production SQLite store on the simulator's stand-ins for its threads and its database file. */
 import assert from "node:assert/strict";
 import { beforeEach, describe, it } from "node:test";
 import { OperatingFailure } from "../../../src/lib/failure.ts";
@@ -7,7 +7,7 @@ import { orderNumber } from "../../../src/lib/units.ts";
 import type { SqliteStoreOptions } from "../../../src/storage/sqlite/open-sqlite-store.ts";
 import type { Store } from "../../../src/storage/store/port.ts";
 
-// Modules that are replaced or changed must be loaded after this one.
+// Load the module hooks first, so that they apply to the production modules imported below.
 await import("../hooks.ts");
 const {
   assertSameOrders,
@@ -75,7 +75,7 @@ describe("a store on a simulated disk", () => {
     await store.close();
   }
 
-  it("recovers from a crash to the exact state after some entry, no older than the last flush", async () => {
+  it("after a crash, the store has exactly the state after some log entry, and that entry is no older than the last flush", async () => {
     let lost = 0;
     let kept = 0;
     for (let seed = 1; seed <= 25; seed++) {
@@ -105,7 +105,7 @@ describe("a store on a simulated disk", () => {
     assert.ok(lost > 20 && kept > 5, `${lost} times something was not flushed, ${kept} times more was there`);
   });
 
-  it("resumes a state copy without losing any completed step", async () => {
+  it("after a power failure, the store resumes copying another replica's state without losing any completed step", async () => {
     const source = openMemoryStore();
     appendRange(sampleRows(), 0, 300, [source]);
     const snapshot = await source.openSnapshot();
@@ -137,14 +137,14 @@ describe("a store on a simulated disk", () => {
     }
   });
 
-  it("is locked while its process runs", async () => {
+  it("a store cannot be opened a second time until the process that has it open ends", async () => {
     await machine.store();
     await assert.rejects(machine.open(), fails("wrong-data", /in use by another process/));
     machine.crash();
     await machine.store();
   });
 
-  it("is quarantined if it is damaged, and reports that until it is refilled", async () => {
+  it("opening a damaged store quarantines its file, and later opens keep reporting that while the new store is still empty", async () => {
     await fill();
     machine.disk.store.corrupt();
     await assert.rejects(machine.open({ create: true }), (error) => error instanceof StoreDamage);
@@ -156,7 +156,7 @@ describe("a store on a simulated disk", () => {
     assert.deepEqual((await machine.open()).setAside, setAside);
   });
 
-  it("stops its process when a read or a transaction touches damaged data", async () => {
+  it("a read that finds a damaged database fails the store, and the next start quarantines the file", async () => {
     await fill();
     const store = await machine.store();
     machine.disk.store.corrupt();
@@ -167,7 +167,7 @@ describe("a store on a simulated disk", () => {
     assert.ok((await machine.open()).setAside !== undefined);
   });
 
-  it("starts empty after the disk was wiped, and quarantines nothing", async () => {
+  it("after its disk was wiped, the store opens empty, and reports no quarantined file", async () => {
     await fill();
     machine.disk.loseEverything();
     const { store, setAside } = await machine.open();
@@ -175,7 +175,7 @@ describe("a store on a simulated disk", () => {
     assert.equal((await store.load()).state, undefined);
   });
 
-  it("refuses to open if it belongs to another replica, or already has state while its cluster is being created", async () => {
+  it("the store refuses to open for another replica, or to be created anew if it already has a state", async () => {
     await fill();
     const other = { cluster: "sample", replica: 2 };
     await assert.rejects(machine.open({ identity: other }), fails("wrong-data", /belongs to replica 1/));
@@ -183,7 +183,7 @@ describe("a store on a simulated disk", () => {
     assert.equal((await machine.store()).flushed, 50);
   });
 
-  it("stops its process and rejects pending calls when a transaction fails", async () => {
+  it("a failed transaction is fatal to the store: it reports the failure, and rejects pending calls", async () => {
     const store = await machine.store();
     machine.disk.store.failsToWrite = true;
     appendRange(sampleRows(), 0, 2, [store]);
@@ -194,7 +194,7 @@ describe("a store on a simulated disk", () => {
     assert.equal((await machine.store()).flushed, 0);
   });
 
-  it("reports a full disk and keeps answering reads, and loses nothing while it waits for space", async () => {
+  it("on a full disk, the store keeps answering reads, and writes all pending changes once there is space", async () => {
     const store = await machine.store();
     const model = openMemoryStore();
     const entries = sampleRows();
@@ -214,7 +214,7 @@ describe("a store on a simulated disk", () => {
     await assertSameState(store, model);
   });
 
-  it("can be closed on a full disk, and leaves its unwritten changes to the log", async () => {
+  it("closing the store on a full disk succeeds, and discards only the changes that were not flushed", async () => {
     for (const isKnown of [true, false]) {
       machine = new StoreMachine(4);
       const store = await machine.store();
@@ -232,7 +232,7 @@ describe("a store on a simulated disk", () => {
     }
   });
 
-  it("waits for space if the disk is full when it is created", async () => {
+  it("creating a store on a full disk waits until there is space", async () => {
     machine.disk.store.full = true;
     const opening = machine.store();
     await machine.pass(2_000);

@@ -1,7 +1,7 @@
 /**
- * Replaces src/lib/threads/start-thread.ts for simulated replicas: the writer's and the readers' threads of the store, which
- * answer its calls from rows in memory. Each call of the writer takes a sync of the disk and is atomic. A full disk
- * delays it.
+ * Replaces src/lib/threads/start-thread.ts for simulated replicas. It simulates the store's writer thread and reader
+ * threads, which answer the store's calls from rows in memory. Each call to the writer is atomic, and takes as long as
+ * one disk sync. On a full disk, the call waits.
  */
 
 import { EventEmitter } from "node:events";
@@ -28,7 +28,7 @@ import { decodeRange, encodeRange } from "../../../src/storage/store/row-ranges.
 import { StoreDamage, type StoreFile } from "../machines/store-file.ts";
 import { diskOf } from "./replica-disk.ts";
 
-/** The functions of a thread; here they may be asynchronous. */
+/** Maps a thread's functions to versions that may return a promise, as the simulated ones do. */
 type Asynchronous<Calls extends Readonly<Record<keyof Calls, (...args: never[]) => unknown>>> = {
   readonly [Name in keyof Calls]: (
     ...args: Parameters<Calls[Name]>
@@ -42,14 +42,14 @@ export function startThread(_entry: URL, options: WriterOptions | ReaderOptions)
     : new SimulatedThread(file, readerCalls(file.rows), undefined);
 }
 
-/** Write time on a disk that is not slowed down. */
+/** The time to write one byte, on a simulated disk of normal speed. */
 const msPerByte = 0.000_03;
 
 class SimulatedThread extends EventEmitter {
   readonly #file: StoreFile;
   readonly #rows: MemoryStore;
   readonly #calls: Readonly<Record<string, (...args: never[]) => unknown>>;
-  /** The delay before the writer tries again on a full disk; `undefined`: this is a reader. */
+  /** How long the writer thread waits before it retries on a full disk. It is `undefined` for a reader thread. */
   readonly #retryMs: number | undefined;
   /** The queued calls. The first one is in progress. */
   readonly #messages: (Call | "close")[] = [];
@@ -98,13 +98,17 @@ class SimulatedThread extends EventEmitter {
 
   #check(): void {
     const { damage, rows, path, failsToWrite } = this.#file;
-    // A file that was lost has been replaced by another one.
+    // Damage counts only if this thread still uses the current file. If the file was deleted since, `rows` belongs to
+    // its replacement.
     if (damage !== undefined && rows === this.#rows) throw new StoreDamage(damage);
     if (failsToWrite && this.#retryMs !== undefined)
       throw new OperatingFailure("storage", `${path}: SQLITE_IOERR_FSYNC: disk I/O error`);
   }
 
-  /** On a full disk the writer tries the same call again later, or ends if it is to be closed: the log has all data. */
+  /**
+   * Returns true if the writer cannot execute the call because the disk is full. It then retries later or, if a close
+   * is queued, exits: the unwritten changes are still in the log.
+   */
   #mustWait(name: string): boolean {
     if (this.#retryMs === undefined) return false;
     const isFull = this.#file.full && (name !== "open" || this.#file.owner === undefined);
@@ -116,7 +120,7 @@ class SimulatedThread extends EventEmitter {
     return true;
   }
 
-  /** The process has ended: its transaction is either durable or lost. */
+  /** Called when the process ends. The transaction in progress randomly becomes durable or is lost. */
   #endTransaction(): void {
     const [message] = this.#messages;
     const { full, times, failsToWrite, damage } = this.#file;
@@ -245,7 +249,9 @@ function readerCalls(rows: MemoryStore): Asynchronous<Queries> {
   };
 }
 
-/** Keys of 16 bytes each, with the most significant byte first. */
+/**
+ * Decodes concatenated 128-bit hashes of idempotency keys. Each takes 16 bytes, with the most significant byte first.
+ */
 function hashesIn(keys: Uint8Array): Hash128[] {
   const view = new DataView(keys.buffer, keys.byteOffset, keys.byteLength);
   return Array.from({ length: keys.length / 16 }, (_, i): Hash128 => {

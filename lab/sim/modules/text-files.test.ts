@@ -18,7 +18,7 @@ function begin(): { schedule: Schedule; machine: Machine } {
   return { schedule, machine };
 }
 
-test("written files outlive their process", async () => {
+test("a simulated text file is still readable after the process that wrote it has ended", async () => {
   const { schedule, machine } = begin();
   let read: string | undefined;
   schedule.runOn(machine, 0, "input", () => {
@@ -37,7 +37,7 @@ test("written files outlive their process", async () => {
   assert.equal(textAt("/one/log"), "a\nb\n");
 });
 
-test("a write is lost if its process is killed immediately", async () => {
+test("a write to a simulated text file is lost if its process is killed right after the call", async () => {
   const { schedule, machine } = begin();
   schedule.runOn(machine, 0, "input", () => {
     void writeFile("/one/log", "a\n");
@@ -48,7 +48,7 @@ test("a write is lost if its process is killed immediately", async () => {
   assert.equal(textAt("/one/log"), undefined);
 });
 
-test("reading a file that was never written fails", async () => {
+test("reading a simulated text file that was never written fails with ENOENT", async () => {
   const { schedule, machine } = begin();
   let code: unknown;
   schedule.runOn(machine, 0, "input", () => {

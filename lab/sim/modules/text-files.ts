@@ -17,14 +17,16 @@ export function removeTextFile(path: string): void {
   texts.delete(path);
 }
 
-/** The content of a file, for checks from outside; `undefined` if it does not exist. */
+/**
+ * Returns a simulated file's content at once, for the simulator's checks, or `undefined` if the file does not exist.
+ */
 export function textAt(path: string): string | undefined {
   return texts.get(path);
 }
 
 const halfCallMsMax = 0.15;
 
-/** Resolves only if the calling process still runs. */
+/** Waits for a short random time. The promise never resolves if the calling process ends meanwhile. */
 function simulateDelay(): Promise<void> {
   const machine = currentMachine();
   const schedule = currentSchedule();

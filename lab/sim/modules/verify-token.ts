@@ -1,6 +1,6 @@
 /**
- * Replaces api/routes/access/verify-token.ts, whose library verifies on a thread pool. As there, the result comes in a
- * later event, so a key may be revoked meanwhile.
+ * The simulator's stand-in for api/routes/access/verify-token.ts, whose library verifies tokens on a thread pool. As in
+ * production, the result arrives asynchronously, so the signing API key may be revoked meanwhile.
  */
 import { createHmac } from "node:crypto";
 import { currentMachine } from "./clock.ts";

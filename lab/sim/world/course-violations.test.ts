@@ -30,13 +30,13 @@ function violationsIn(operations: readonly Operation[], finalState: FinalState) 
   ]);
 }
 
-test("there is no violation if each order took effect once and is in all logs", () => {
+test("no violation is reported if each order took effect once and is in every replica's log", () => {
   const operations = [buy("Lamp", 4, 0), read("Lamp", 96, 4), query(0, { item: "Lamp", quantity: 4 })];
   const log = [lamp(0, 4)];
   assert.deepEqual(violationsIn(operations, { logs: [log, log, log], taken: new Map([["Lamp", 4]]) }), []);
 });
 
-test("an order is lost if it was acknowledged and is not found, or its number belongs to another order", () => {
+test("an acknowledged order is reported as lost if a later query finds no order, or another order, under its number", () => {
   const finalState = { logs: [[lamp(0, 4)], [lamp(0, 1)], []], taken: new Map([["Lamp", 5]]) };
   assert.deepEqual(violationsIn([buy("Lamp", 4, 0), read("Lamp", 96, 4), query(0)], finalState), [
     ["lost", [0, 2]],
@@ -45,7 +45,7 @@ test("an order is lost if it was acknowledged and is not found, or its number be
   assert.deepEqual(violationsIn(strangers, finalState), [["lost", [0, 1]]]);
 });
 
-test("an order is doubled if it is in the logs under two numbers and a client could see that", () => {
+test("an order that is logged under two numbers is reported as doubled, but only if a client's read shows the extra effect", () => {
   const log = [lamp(0, 1), lamp(1, 4), lamp(2, 4), lamp(3, 16)];
   const finalState = { logs: [log, [lamp(0, 1)], log], taken: new Map([["Lamp", 25]]) };
   const orders = [buy("Lamp", 1, 0), buy("Lamp", 4, 2), buy("Lamp", 16, 3)];
@@ -53,7 +53,7 @@ test("an order is doubled if it is in the logs under two numbers and a client co
   assert.deepEqual(violationsIn(orders, finalState), [], "nobody saw it");
 });
 
-test("stock taken without a logged order is a violation, and so is the refusal of a logged order", () => {
+test('stock taken without a logged order is reported as "unrecorded", and a refused order that is in a log as "refused but placed"', () => {
   const refused: Operation = {
     client: 1,
     op: "order",
@@ -73,14 +73,14 @@ test("stock taken without a logged order is a violation, and so is the refusal o
   assert.deepEqual(violationsIn([buy("Lamp", 4, 0), read("Lamp", 92, 8)], copies), [["unrecorded", [0, 1]]]);
 });
 
-test("a stale read is reported with the order that it does not show, and is no evidence of a doubled order", () => {
+test("a read that misses an acknowledged order is reported as a stale read, and not as a doubled order", () => {
   const log = [lamp(0, 1), lamp(1, 4)];
   const finalState = { logs: [log, log, log], taken: new Map([["Lamp", 5]]) };
   const operations = [buy("Lamp", 1, 0), buy("Lamp", 4, 1), read("Lamp", 99, 1)];
   assert.deepEqual(violationsIn(operations, finalState), [["stale read", [0, 1, 2]]]);
 });
 
-test("two orders with one number are reported with a diagram", () => {
+test("two orders that were acknowledged with the same number are reported as a violation, with a timeline diagram", () => {
   const finalState = { logs: [[lamp(0, 1)], [lamp(0, 4)]], taken: new Map([["Lamp", 5]]) };
   const operations = [buy("Lamp", 1, 0), buy("Lamp", 4, 0)];
   const violations = findViolations({ header, operations }, finalState);

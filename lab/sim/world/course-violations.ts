@@ -1,7 +1,7 @@
 /**
- * Finds the consistency violations in a history of the published protocol. The checker of our own system judges what
- * clients saw (lab/check/linearizable.ts). The final files tell the kind of violation: the replicas' order logs, and
- * the stock in the catalog.
+ * Finds the consistency violations in a history of the published protocol. Bazaar's linearizability checker
+ * (lab/check/linearizable.ts) judges what the clients saw. The kind of violation is derived from the files at the end
+ * of the run: the replicas' order logs, and the catalog's stock.
  *
  * All orders of an item have different quantities, each a power of four, and no order is tried more than three times.
  * So the base-four digits of the stock taken say how often each order took effect.
@@ -38,17 +38,20 @@ export interface LoggedOrder {
   readonly quantity: number;
 }
 
-/** Contents of the files after all requests have ended. */
+/** The replicas' order logs and the catalog's stock, as their files have them after all requests have ended. */
 export interface FinalState {
   readonly logs: readonly (readonly LoggedOrder[])[];
-  /** Units of each item that were taken. */
+  /** The units of each item that the catalog has taken from the stock. */
   readonly taken: ReadonlyMap<string, number>;
 }
 
 /** The quantity of an item's nth order, where n is `digit` and counts from 0. */
 export const quantityOf = (digit: number): number => 4 ** digit;
 
-/** The search limit for one item. A history that exceeds it is too large to be a useful proof. */
+/**
+ * The most states that the linearizability checker may explore for one item. A history that needs more is too large to
+ * be a useful proof.
+ */
 const configurationsMax = 50_000;
 
 function verdictOn(recording: Recording) {
@@ -57,7 +60,10 @@ function verdictOn(recording: Recording) {
 
 const isIllegal = (recording: Recording): boolean => verdictOn(recording) === "illegal";
 
-/** Returns at most one violation of each kind, with the fewest operations. `whole` must be complete. */
+/**
+ * Returns at most one violation of each kind, each with its smallest proof. `whole` must contain all operations of the
+ * run.
+ */
 export function findViolations(whole: Recording, finalState: FinalState): ProvenViolation[] {
   const found: ProvenViolation[] = [];
   const report = (kind: ViolationKind, recordings: readonly (Recording | undefined)[]): void => {
@@ -95,11 +101,11 @@ export function findViolations(whole: Recording, finalState: FinalState): Proven
   return found;
 }
 
-/** The effects of one order. */
+/** How often one order took effect, in the stock and in the order logs. */
 interface Effects {
   /** How often the order's units were taken from the stock. */
   readonly taken: number;
-  /** How many different numbers the order has in the logs. */
+  /** Under how many different order numbers the order appears in the replicas' logs. */
   readonly numbers: number;
 }
 
@@ -120,8 +126,9 @@ function smallestOf(
 }
 
 /**
- * The smallest history that is rejected because this order took effect more often than requested: it would be
- * accepted if the client had placed the order that many times. `undefined` if no client could see the difference.
+ * Returns the smallest history that the checker rejects because `order` took effect more often than requested. That
+ * history would be accepted if the client had placed the order that many times. Returns `undefined` if no client could
+ * see the difference.
  */
 function smallestDuplicationProof(
   whole: Recording,
@@ -142,7 +149,10 @@ function smallestDuplicationProof(
   return faulty(fresh) ? minimize(fresh, faulty) : undefined;
 }
 
-/** Add requests, as if the clients had placed these orders as often as they took effect. */
+/**
+ * Returns the history with extra copies of the orders in `some`, as if the clients had placed each as often as it
+ * really took effect.
+ */
 function withDuplicateOrders(
   { header, operations }: Recording,
   some: readonly Operation[],
@@ -201,7 +211,7 @@ function staleReads({ header, operations }: Recording): readonly Operation[] {
   });
 }
 
-/** A description, with a diagram of the smallest history. */
+/** Formats a violation as text, with a timeline diagram of the smallest history that proves it. */
 export function formatViolation({ kind, recording: { header, operations } }: ProvenViolation): string {
   const items = new Set(operations.flatMap(({ item }) => (item === undefined ? [] : [item])));
   const begins = (header.initial ?? [])

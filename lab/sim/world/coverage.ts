@@ -1,6 +1,7 @@
 /**
- * Coverage counters, known as "sometimes assertions": faults that were injected, and states that a long run must reach
- * at least once. A fault without effect, or a rule that is never exercised, proves nothing.
+ * Coverage counters, known as "sometimes assertions". They count the injected faults and the interesting states, each
+ * of which a large set of simulated runs must reach at least once. Without them, the simulator could pass merely
+ * because a fault had no effect, or some code was never exercised.
  */
 import type { ProcessEvent } from "../../../src/protocol/process.ts";
 
@@ -21,8 +22,8 @@ export const situations = {
     "a disk was slow",
   ],
   /**
-   * Situations of the whole system: more faults, their consequences, and what clients saw. Features declare their own
-   * situations.
+   * Coverage goals for the simulation of a whole market: further faults, their consequences, and what clients saw. Each
+   * feature declares its own goals in addition.
    */
   market: [
     "a machine lost its power",
@@ -90,7 +91,7 @@ export const situations = {
     "a last known value was shown",
     "items were searched",
   ],
-  /** Situations of the replicated log when it is simulated alone (test/cluster). */
+  /** Coverage goals for the tests that simulate only the replicated log (test/cluster). */
   log: [
     "elected",
     "elected although a voter abstained",
@@ -163,7 +164,7 @@ export const situations = {
 
 export type Situation = (typeof situations)[keyof typeof situations][number];
 
-/** The situation that an event of a production process proves. */
+/** Returns the coverage situation that a process's event shows to have occurred, if any. */
 export function situationOf(event: ProcessEvent): Situation | undefined {
   switch (event.kind) {
     case "state-changed":
@@ -198,7 +199,7 @@ const situationOfKind: Partial<Record<ProcessEvent["kind"], Situation>> = {
 export class Coverage {
   readonly counts: Map<string, number>;
 
-  /** `system`: the simulated system, whose situations must all be reached. */
+  /** Starts a counter at zero for each situation that simulations of `system` must reach. */
   constructor(system: "market" | "log") {
     const names: readonly Situation[] = [...situations.faults, ...situations[system]];
     this.counts = new Map(names.map((name) => [name, 0]));
@@ -208,7 +209,7 @@ export class Coverage {
     this.#count(name, 1);
   }
 
-  /** Adds situations that must be reached too. Returns the function that counts them. */
+  /** Registers further situations that must be reached, and returns a function that counts an occurrence of one. */
   declare<Name extends string>(names: readonly Name[]): (name: Name) => void {
     for (const name of names) this.#count(name, 0);
     return (name) => this.#count(name, 1);

@@ -26,7 +26,7 @@ export class HttpClient {
     });
   }
 
-  /** Without a reply in time the outcome is `lost`. */
+  /** Sends a request over the simulated network. If no reply arrives within `timeoutMs`, the outcome is "lost". */
   request(port: number, request: Request, timeoutMs: number): Promise<Outcome> {
     const { schedule, machine } = this;
     return new Promise((resolve) => {

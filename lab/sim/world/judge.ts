@@ -8,7 +8,10 @@ import { timeline } from "../../check/timeline.ts";
 /** The maximum number of violations described in full. */
 const violationsShownMax = 3;
 
-/** Check by positions; `undefined` if the history is correct. */
+/**
+ * Checks the history by replaying its operations in the order of the log positions in their replies. Returns a
+ * description of the violations, or `undefined` if there are none.
+ */
 export function judgeByPosition(history: Recording): string | undefined {
   const verdict = checkByPosition(history);
   if (verdict.kind === "ok") return undefined;
@@ -18,7 +21,10 @@ export function judgeByPosition(history: Recording): string | undefined {
   return [`${verdict.violationsTotal} violations`, ...told].join("\n");
 }
 
-/** Search for a linearization, without positions; `undefined` if one exists, or if the search was given up. */
+/**
+ * Checks the history by searching for a linearization, without using log positions. Returns a description of the
+ * violations, or `undefined` if a linearization exists or the search gave up.
+ */
 export function judgeBySearch(history: Recording): string | undefined {
   const { contradictions } = checkLinearizable(history);
   const told = contradictions.slice(0, violationsShownMax).map((contradiction) => {

@@ -1,6 +1,6 @@
 /**
- * A process of the simulated system: production code on a simulated machine, together with the role of its
- * supervisor. It can be killed, lose power or end itself (`host.fatal`), and be started again.
+ * A simulated process: production code on a simulated machine. This class also stands in for the process's supervisor.
+ * The process can be killed, lose power or end itself (`host.fatal`), and be started again.
  */
 import { OperatingFailure } from "../../../src/lib/failure.ts";
 import type { ServiceAddress } from "../../../src/lib/net/address.ts";
@@ -13,7 +13,10 @@ export class ProcessEnded extends Error {
   override readonly name = "ProcessEnded";
 }
 
-/** Errors that ended a process of the current world. Later rejections with the same error are ignored. */
+/**
+ * The errors that have ended a process in the current simulated run. Later unhandled rejections with the same error are
+ * ignored.
+ */
 export const fatalErrors = new Set<unknown>();
 
 export interface ProcessEvents {
@@ -26,7 +29,10 @@ export interface ProcessEvents {
   readonly highestPosition?: { value: number };
 }
 
-/** Clock rates differ by no more than leases allow. */
+/**
+ * Each machine's clock rate deviates from true time by at most this fraction. So any two rates differ by less than the
+ * 10 % that leases tolerate.
+ */
 const clockSpread = 0.045;
 
 export class SimProcess {
@@ -35,11 +41,14 @@ export class SimProcess {
   readonly #events: ProcessEvents;
   readonly #run: (host: ProcessHost) => Promise<RunningProcess>;
   running: RunningProcess | undefined;
-  /** The order replicas that this process was told of, and its listener. */
+  /**
+   * The addresses of the order replicas, as last announced to this process. `#onReplicas` is the process's listener for
+   * such announcements.
+   */
   #orders: readonly ServiceAddress[] | undefined;
   #onReplicas: (orders: readonly ServiceAddress[]) => void = () => {};
 
-  /** The process runs on a machine of its own, which has the port of `address`. */
+  /** Creates a new machine for the process, and assigns the address's port to it. */
   constructor(
     { name, port }: ServiceAddress,
     network: Network,
@@ -88,13 +97,18 @@ export class SimProcess {
     });
   }
 
-  /** Runs as an event of the process: its supervisor announces the order replicas. */
+  /**
+   * Tells the process the current addresses of the order replicas, as its supervisor would. Call this from an event of
+   * the process's machine.
+   */
   announceReplicas(orders: readonly ServiceAddress[]): void {
     this.#orders = orders;
     this.#onReplicas(orders);
   }
 
-  /** End the process between two events. The operating system keeps written files and data in flight. */
+  /**
+   * Kills the process between two simulated events. Files that it has written, and data that it has sent, are not lost.
+   */
   kill(): void {
     if (!this.machine.isRunning) return;
     this.machine.schedule.trace(() => `${this.name} is killed`);
@@ -107,7 +121,7 @@ export class SimProcess {
     this.running = undefined;
   }
 
-  /** An uncaught error ends the process. */
+  /** Ends the process because of an uncaught or fatal error. */
   #failed(error: unknown): void {
     if (error instanceof ProcessEnded || !this.machine.isRunning) return;
     this.machine.schedule.trace(() => `${this.name} dies of ${error instanceof Error ? error.stack : error}`);
@@ -145,7 +159,7 @@ export class SimProcess {
   }
 }
 
-/** What each process reports, one line each. */
+/** Formats the status of each process as one line, for failure messages. */
 export function describeProcesses(processes: readonly SimProcess[]): string {
   const lines = processes.map(({ name, machine, running }) => {
     const { hashes: _, rssBytes: __, ...status } = running?.status() ?? { rssBytes: 0 };

@@ -2,7 +2,10 @@
 import type { Operation } from "../../check/history.ts";
 import type { ProvenViolation } from "./course-violations.ts";
 
-/** The classes of faults under which the failures of the published protocol are counted apart. */
+/**
+ * The values of `--fault-model`, with their descriptions. Each restricts the faults injected into the published
+ * protocol, so that its violations can be counted separately for each class of faults.
+ */
 export const faultModels = {
   assumed: "replicas crash, but a leader only before an order or after it has notified all replicas",
   crashes: "replicas crash at any moment",
@@ -12,14 +15,17 @@ export type FaultModel = keyof typeof faultModels;
 
 export interface Task {
   readonly seed: number;
-  /** Virtual milliseconds until the fault phase ends. */
+  /** How long the run injects faults, in virtual milliseconds. */
   readonly ms: number;
   readonly faults: boolean;
   /** Print the trace. */
   readonly traced: boolean;
-  /** `engine`: with the log on an external engine. `course`: the published protocol instead of our own system. */
+  /**
+   * What to simulate. By default, it is Bazaar with its built-in Raft. "engine" keeps the log on an external engine
+   * instead, and "course" simulates the published protocol.
+   */
   readonly log?: "engine" | "course";
-  /** Restricts the faults of the published protocol. */
+  /** If set, only this class of faults is injected. It applies only to the published protocol. */
   readonly model?: FaultModel | undefined;
 }
 

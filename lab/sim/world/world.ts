@@ -1,6 +1,7 @@
 /**
- * The simulated world of one history: its time, its network and its handling of uncaught errors. Only one is active at a
- * time. Production code reaches it through the modules that hooks.ts substitutes for timers, sockets and files.
+ * The environment of one simulated run: its virtual time, its network and its handling of uncaught errors. Only one
+ * such world is active at a time. Production code reaches it through the modules that hooks.ts substitutes for timers,
+ * sockets and files.
  */
 import { assert } from "../../../src/lib/assert.ts";
 import type { Operation } from "../../check/history.ts";
@@ -16,7 +17,9 @@ import { removeTextFiles } from "../modules/text-files.ts";
 import { fatalErrors, ProcessEnded } from "./process.ts";
 import type { Verdict } from "./task.ts";
 
-/** A promise was broken; `history` contains the operations recorded so far. */
+/**
+ * Thrown if a simulated run violates one of the system's guarantees. `history` contains the operations recorded so far.
+ */
 export class PromiseBroken extends Error {
   override readonly name: string = "PromiseBroken";
   readonly history: readonly Operation[];
@@ -29,15 +32,18 @@ export class PromiseBroken extends Error {
 
 export interface HistoryOptions {
   readonly seed: number;
-  /** Virtual milliseconds until the fault phase ends. */
+  /** How long the run injects faults, in virtual milliseconds. */
   readonly ms: number;
   readonly faults: boolean;
-  /** Whether an external engine keeps the log. */
+  /**
+   * Whether the replicas keep their log in a simulated external engine, such as etcd, instead of using the built-in
+   * Raft.
+   */
   readonly hasEngine?: boolean;
   readonly trace?: (line: string) => void;
 }
 
-/** A simulated system with its clients. */
+/** One run of a simulated system, with the clients that record its history of operations. */
 export interface History {
   readonly clients: {
     /** The recorded operations, ordered by end time. */
@@ -45,7 +51,7 @@ export interface History {
     /** When orders were answered, in virtual milliseconds. */
     readonly answeredAt: readonly number[];
   };
-  /** Runs the history. Rejects if a promise was broken. */
+  /** Performs the simulated run. Rejects if the system violated a guarantee. */
   live(): Promise<void>;
 }
 
@@ -63,7 +69,10 @@ export class World {
     process.on("unhandledRejection", this.#rejected);
   }
 
-  /** Activates the world again. Two worlds can take turns if they use different disks, and leave together. */
+  /**
+   * Makes this the active world again. Two worlds can be run alternately, if they use different disks and call `leave`
+   * at the same time.
+   */
   enter(): void {
     enterWorld(this.schedule);
     enterNetwork(this.network);
@@ -82,7 +91,10 @@ export class World {
     fatalErrors.clear();
   }
 
-  /** Let virtual time pass until the condition holds. Rejects with `status` after `withinMs`. */
+  /**
+   * Advances virtual time until the condition holds. After `withinMs`, it rejects with an error that includes the text
+   * from `status`.
+   */
   async until(what: string, withinMs: number, condition: () => boolean, status: () => string): Promise<void> {
     const { schedule } = this;
     const end = schedule.now + withinMs;
@@ -92,7 +104,7 @@ export class World {
     }
   }
 
-  /** An unhandled rejection would have ended a production process. */
+  /** Fails the run on an unhandled rejection, because that would have crashed a production process. */
   readonly #rejected = (error: unknown): void => {
     if (!(error instanceof ProcessEnded) && !fatalErrors.has(error)) this.schedule.fail(error);
   };

@@ -1,4 +1,4 @@
-/** Random settlements of payments. */
+/** Generates random commands that settle the payment of a hold, for property tests. */
 import fc from "fast-check";
 import type { CommandOf } from "../../../../src/app/schema.ts";
 import type { payments } from "../../../../src/features/holds/payments.ts";

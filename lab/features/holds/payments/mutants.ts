@@ -1,4 +1,4 @@
-/** Bugs in payments that come late or twice. */
+/** Deliberate bugs in the handling of payments that arrive late or twice. The simulator must detect each of them. */
 import { type MutantTable, requiringScarceGoods } from "../../../sim/mutant.ts";
 
 const file = "features/holds/payments.ts";

@@ -1,13 +1,16 @@
-/** Customers of linked items. They order, or fill a basket and change it; later they give back much of what they bought. */
+/**
+ * Simulated customers of linked items (bundles, variants, and items at several locations). They place an order, or
+ * place a hold and change its lines. Later they cancel or return much of what they bought.
+ */
 import type { Operation } from "../../../check/history.ts";
 import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
 import { type Purchase, slice, sum } from "./model-stock.ts";
 import { itemNames, itemReads, type Shop } from "./shop.ts";
 import { drawUses } from "./staff.ts";
 
-/** The durations of holds in seconds. The long one outlasts a history. */
+/** The durations of holds, in seconds. A hold of 600 s does not expire within a simulated run. */
 const holdLengths = [1, 1, 2, 600, 600] as const;
-/** The most units of one item that one unit of a line takes. */
+/** The largest number of units of one component that a bundle contains. */
 const usedUnitsMax = 3;
 
 interface PlacedOrder {
@@ -20,7 +23,7 @@ interface PlacedOrder {
 
 export class Customers {
   readonly #shop: Shop;
-  /** Orders that no client is giving back just now. */
+  /** The orders that can be cancelled or returned. An order is taken out of this list while a client is doing so. */
   readonly #orders: PlacedOrder[] = [];
 
   constructor(shop: Shop) {
@@ -40,7 +43,10 @@ export class Customers {
     this.#remember(purchase, await this.#shop.write(client, { kind: "order", ...purchase }));
   }
 
-  /** Places an order that may enter the log while an edit of the item's `uses` is appended but not yet applied. */
+  /**
+   * Orders a bundle while its components (`uses`) are being edited. The order may then enter the log after the edit is
+   * appended, but before it is applied.
+   */
   async #orderDuringEdit(client: number, purchase: Purchase): Promise<void> {
     const edit = drawUses(this.#shop);
     const lines = [{ item: edit.item, quantity: 1 }];
@@ -130,14 +136,17 @@ export class Customers {
       await change();
     }
     const pay = () => confirm(schedule.chance(0.8) ? known.at(-1) : schedule.pick(known));
-    // Two concurrent requests can both be in the log before the first is applied.
+    // Steps of one plan are sent concurrently, so that both requests can be in the log before the first is applied.
     const plan = schedule.pick([[pay], [pay], [change, pay], [change, release], []]);
     await Promise.all(plan.map((step) => step()));
     if (expiresIn <= 2) await this.#watch(client, hold);
     else if (schedule.chance(0.7)) await release();
   }
 
-  /** Watches until the hold has ended. Then its units must be back, also in the caches. */
+  /**
+   * Polls a hold until it has ended. Then reads an item at every front-end, to check that the caches show the returned
+   * units.
+   */
   async #watch(client: number, hold: string): Promise<void> {
     const shop = this.#shop;
     const { clients } = shop;

@@ -11,7 +11,10 @@ const order: OrderRow = {
   lines: [{ id: itemId(2), name: "Set", quantity: 1, priceMinor: 9, from: [], uses: [use] }],
 };
 
-/** Of ten lamps, four were supplied to north, where an order of a set took three. Seven are free in all. */
+/**
+ * Builds replica rows with `quantity` free lamps at the location "north". Ten lamps were supplied, four of them to
+ * north, where an ordered bundle took three. Seven are free at all locations together.
+ */
 function rowsWithFreeAtNorth(quantity: number) {
   const places = [{ location: "north", isAside: false, quantity, held: 0, supplied: 4 }];
   return madeUpRows({ items: [{ ...lamp, places }] }, [], [order]);

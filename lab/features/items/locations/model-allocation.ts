@@ -1,4 +1,7 @@
-/** Which units a purchase gets, in the model of linked items. */
+/**
+ * Decides which units, from which locations, a purchase gets. Part of the reference model of bundles, variants and
+ * locations.
+ */
 import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
 import { limitRefusals } from "./model-limits.ts";
 import {
@@ -17,15 +20,18 @@ export type Allocation =
   | { readonly refusals: readonly LinkedAnswer[] }
   | { readonly lines: readonly Line[]; readonly stock: Stock };
 
-/** The units of each stock that one unit of the item takes. */
+/**
+ * Returns the stock that one unit of `item` consumes, as pairs of an item's name and a number of units: one unit of its
+ * own stock, if it has any, and its bundle components.
+ */
 function needsOf({ items }: Stock, item: string): readonly (readonly [string, number])[] {
   const { hasStock = true, uses = {} } = items.get(item) ?? {};
   return Object.entries({ ...(hasStock && { [item]: 1 }), ...uses });
 }
 
 /**
- * Allocates free units to a purchase. `kept` are the existing lines that the purchase extends; no hold in `stock`
- * contains them.
+ * Allocates free units to a purchase, or returns the possible refusals. When a hold is changed, `kept` are the lines
+ * that it keeps; the caller must have removed that hold from `stock`.
  */
 export function allocate(stock: Stock, purchase: Purchase, kept: readonly Line[] = []): Allocation {
   const { from = sellingLocations(stock), split = true } = purchase;

@@ -1,4 +1,4 @@
-/** Holds in the model of linked items: how their lines change, and how they end. */
+/** How a hold's lines change, and how a hold ends. Part of the reference model of bundles, variants and locations. */
 import type { Line, LinkedAnswer, RequestOf } from "../../../check/linked-history.ts";
 import { allocate } from "./model-allocation.ts";
 import {
@@ -18,15 +18,15 @@ const shownHold = (id: string, { version, lines }: Hold, state = "active"): Link
 };
 
 /**
- * The market may group and order equal units in several ways, so the hold stores the lines as the answer reported them
- * in `told`.
+ * Stores a hold in the model. It takes the lines from the market's answer, `told`, because the market may group and
+ * order equal units in several valid ways.
  */
 export function keepHold(stock: Stock, id: string, hold: Hold, told: LinkedAnswer): Decision {
   const holds = new Map(stock.holds).set(id, { ...hold, lines: told.lines ?? hold.lines });
   return { answers: [shownHold(id, hold)], stock: { ...stock, holds } };
 }
 
-/** The units of `freed` become free. */
+/** Removes a hold from the model's state, and returns the units of the lines `freed` to the free stock. */
 function withoutHold(stock: Stock, id: string, freed: readonly Line[]): Stock {
   const holds = new Map(stock.holds);
   holds.delete(id);

@@ -1,8 +1,14 @@
-/** A product's limits in the model of linked items: they count the units of all its variants together. */
+/**
+ * Applies a product's purchase limits, which count the units of all its variants together. Part of the reference model
+ * of bundles, variants and locations.
+ */
 import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
 import { type Purchase, pairKey, type Stock, sum } from "./model-stock.ts";
 
-/** `kept` are the existing lines that the purchase extends; no hold in `stock` contains them. */
+/**
+ * Returns a refusal for each product limit that the purchase would exceed. When a hold is changed, `kept` are the lines
+ * that it keeps; the caller must have removed that hold from `stock`.
+ */
 export function limitRefusals(
   stock: Stock,
   purchase: Purchase,

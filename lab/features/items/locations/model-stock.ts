@@ -1,4 +1,7 @@
-/** The state of linked items, as the model has it, and how units move. Each unit of a line is listed with its location. */
+/**
+ * The state of the reference model of bundles, variants and locations, and the functions that move units in it. An
+ * order line lists the location of each unit that it took.
+ */
 import type {
   Line,
   LinkedAnswer,
@@ -35,7 +38,10 @@ export interface Stock {
   readonly ended: ReadonlyMap<string, string>;
 }
 
-/** What a request leads to. If there are several reasons for a refusal, the market may give any. */
+/**
+ * The model's decision on a request: the acceptable answers, and the new state if it changes. If there are several
+ * reasons for a refusal, the market may give any of them.
+ */
 export interface Decision {
   readonly answers: readonly LinkedAnswer[];
   readonly stock?: Stock;
@@ -82,7 +88,10 @@ export const sellingLocations = ({ locations }: Stock): readonly string[] =>
 export const freeToSell = (stock: Stock, item: string): number =>
   sum(sellingLocations(stock).map((location) => freeAt(stock, item, location)));
 
-/** The units that the lines have taken from stocks, or would be at `target`. */
+/**
+ * Lists the units that the lines took from stock, keyed by item and location. If `target` is given, all units are keyed
+ * to that location instead.
+ */
 export const takenBy = (lines: readonly Line[], target?: string): readonly Amount[] =>
   lines.flatMap(({ takes }) =>
     Object.entries(takes).flatMap(([item, units]) =>
@@ -90,7 +99,10 @@ export const takenBy = (lines: readonly Line[], target?: string): readonly Amoun
     ),
   );
 
-/** The location of each of the line's units of an item. If the item has no stock of its own, the location is `default`. */
+/**
+ * Returns one location for each unit of `item` that the order line contains. For an item without stock of its own, the
+ * location is `default`.
+ */
 export function unitsOf(line: Line, item: string): readonly string[] {
   if (Object.hasOwn(line.takes, item)) return line.takes[item] ?? [];
   return line.item === item ? Array.from({ length: line.quantity }, () => "default") : [];
@@ -101,7 +113,7 @@ const heldLines = ({ holds }: Stock): readonly Line[] => [...holds.values()].fla
 export const heldUnits = (stock: Stock, item: string): readonly string[] =>
   heldLines(stock).flatMap((line) => unitsOf(line, item));
 
-/** The line's units from `start` to just before `end`. */
+/** Returns the part of an order line that consists of its units from index `start` up to, but not including, `end`. */
 export function slice(line: Line, start: number, end: number): Line {
   const takes = Object.entries(line.takes).map(([item, units]) => {
     const each = units.length / line.quantity;
@@ -110,7 +122,10 @@ export function slice(line: Line, start: number, end: number): Line {
   return { ...line, quantity: end - start, takes: Object.fromEntries(takes) };
 }
 
-/** Counts the lines as sold to the customer, or with the sign -1 as given back. */
+/**
+ * Adds the lines to the units sold, and to the customer's purchases. With `sign` -1 it subtracts them, for a return or
+ * cancellation.
+ */
 export function trade(stock: Stock, customer: string, lines: readonly Line[], sign: number): Stock {
   const sold = lines.flatMap((line) =>
     [...new Set([line.item, ...Object.keys(line.takes)])].map(

@@ -1,9 +1,10 @@
 /**
- * A sequential model of linked items (lab/check/linked-history.ts), for both checkers. It decides each request by the
- * documented rules, and compares the whole answer: which units a line took, what a refusal names, what an item shows.
+ * A sequential reference model of linked items: bundles, variants and locations (lab/check/linked-history.ts). Both
+ * history checkers use it. It decides each request by the documented rules, and compares the whole answer: which units
+ * a line took, which item a refusal names, and the stock that a read shows.
  *
- * Where several refusals apply, it accepts each. It stops at the first write whose outcome stays unknown, so the simulated
- * clients repeat a request until it is answered.
+ * If several refusals apply, the model accepts any of them. It cannot continue past a write whose outcome stays
+ * unknown, so the simulated clients repeat each request until it is answered.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { FeatureModel } from "../../../check/feature-model.ts";
@@ -67,7 +68,10 @@ export const model: FeatureModel = ({ header: { linked, rules } }) => {
   return { objects: [object] };
 };
 
-/** Lines are equal if they have the same units at each price, however these are grouped. */
+/**
+ * Normalizes an answer for comparison. Two answers become equal if they have the same units at each price, however
+ * these are grouped into lines.
+ */
 function normalizeAnswer({ lines = [], ...answer }: LinkedAnswer): object {
   const units = lines.flatMap((line) =>
     [["", line.quantity] as const, ...takenBy([line])].map(
@@ -143,8 +147,8 @@ function decide(stock: Stock, request: LinkedRequest, { start, told, maxQuantity
 type Factors = readonly (readonly [name: string, factor: number])[];
 
 /**
- * Changes the stock of each item at each location by the item's factor times the location's. Either all changes apply
- * or none.
+ * Changes the stock of each of `items` at each of `locations` by the product of their two factors. For a transfer,
+ * these are the quantity, and -1 or +1. Either all changes apply or none.
  */
 function adjust(stock: Stock, items: Factors, locations: Factors, maxQuantity: number): Decision {
   const selling = sum(locations.map(([at, factor]) => (sellingLocations(stock).includes(at) ? factor : 0)));
@@ -164,7 +168,7 @@ function adjust(stock: Stock, items: Factors, locations: Factors, maxQuantity: n
   return successDecision({ ...stock, free: addCounts(stock.free, changes) });
 }
 
-/** Edits an item. If it no longer uses other items, it gets a stock of its own. */
+/** Applies an edit of an item to the model. A bundle whose components are all removed gets a stock of its own. */
 function edit(stock: Stock, { kind: _, ...change }: RequestOf<"edit">): Decision {
   const before = stock.items.get(change.item);
   if (before === undefined) return { answers: [{ reason: "item-not-found" }] };

@@ -1,4 +1,7 @@
-/** Requests about linked items: how each is sent, recorded in a history, and read from its answer. */
+/**
+ * Builds the simulated clients' requests about bundles, variants and locations. For each, it defines the HTTP request,
+ * its record in the history, and how to parse the reply.
+ */
 import { assert } from "../../../../src/lib/assert.ts";
 import type { Operation } from "../../../check/history.ts";
 import type {
@@ -18,7 +21,10 @@ import { sum } from "./model-stock.ts";
 export type Read = RequestOf<"read" | "read-product" | "read-hold" | "read-holds">;
 export type LinkedWrite = Exclude<LinkedRequest, Read>;
 
-/** The extra data for a request about an existing order or hold. `line` is the index of the line that is returned. */
+/**
+ * Identifies the existing order or hold that a request refers to. For a return, `line` is the index of the returned
+ * line.
+ */
 export interface Subject {
   readonly number?: number | undefined;
   readonly lines?: readonly Line[];
@@ -28,7 +34,7 @@ export interface Subject {
 type Sources = readonly { readonly location: string; readonly quantity: number }[];
 type Uses = readonly { readonly name: string; readonly units: number; readonly from?: Sources }[];
 
-/** The fields of all replies that are read here. */
+/** The union of the fields that this file reads from replies about orders, holds and items. */
 interface ReplyData {
   readonly id: string;
   readonly name: string;
@@ -179,7 +185,10 @@ function refusalOf(error: unknown): LinkedAnswer {
 const withoutPrices = (lines: RequestOf<"order">["lines"] = []): RequestOf<"order">["lines"] =>
   lines.map(({ item, quantity }) => ({ item, quantity }));
 
-/** Orders and cancellations are also recorded as plain operations, so that their order numbers are checked. */
+/**
+ * Returns the fields that the history records for a write. Orders, confirmations and cancellations are recorded like
+ * those of ordinary items, so that the checkers verify their order numbers.
+ */
 function requestFields(change: LinkedWrite, { number = -1, lines }: Subject): Write["asked"] {
   if (change.kind === "order") return { op: "order", side: "buy", lines: change.lines };
   if (change.kind === "confirm")
@@ -188,7 +197,10 @@ function requestFields(change: LinkedWrite, { number = -1, lines }: Subject): Wr
   return { op: "change-linked" };
 }
 
-/** Repeats the request until it is answered, so that the model can go on. */
+/**
+ * Sends a write, and repeats it until it is answered, because the reference model cannot continue past an unknown
+ * outcome.
+ */
 export async function writeLinked(
   clients: Clients,
   client: number,

@@ -1,4 +1,7 @@
-/** The linked items of a simulated market, and what their clients share. Stocks are small, so that they often run out. */
+/**
+ * The linked items (bundles, variants, and items at several locations) of a simulated market, and the state that their
+ * clients share. Stocks are small, so that they often run out.
+ */
 import type { Operation } from "../../../check/history.ts";
 import type { LinkedAnswer, LinkedInitialState, RequestOf } from "../../../check/linked-history.ts";
 import type { Clients } from "../../../sim/market/clients.ts";
@@ -32,7 +35,7 @@ export const itemReads: readonly Read[] = [
   ...["Concert", "Air"].map((product): Read => ({ kind: "read-product", product })),
 ];
 
-/** The reads that depend on other items than their own. */
+/** Reads of bundles, whose available quantity depends on the stock of other items. */
 const derivedReads: readonly Read[] = [
   { kind: "read", item: "Seat" },
   { kind: "read", item: "Table" },
@@ -40,18 +43,21 @@ const derivedReads: readonly Read[] = [
 ];
 
 /**
- * The lowest maximum stock of a simulated market. A larger transfer would be rejected as malformed before it reached
- * the log.
+ * The limit on the units that clients move to the location "damaged". It equals the lowest `maxQuantity` of any
+ * simulated market, because a transfer of more units would be rejected as malformed before it reached the log.
  */
 const damagedMax = 40;
-/** Clients of linked items are numbered from here, apart from other clients. */
+/**
+ * The ids of the clients of linked items start here, so that they do not collide with the ids of other simulated
+ * clients.
+ */
 const firstClient = 4_000_000;
 
 export class Shop {
   readonly clients: Clients;
-  /** The locations that are known to sell. */
+  /** The locations whose stock is for sale, as far as the clients know. */
   readonly selling = ["default", "north"];
-  /** All holds so far. */
+  /** The ids of all holds that the clients have placed. */
   readonly holds: string[] = [];
   readonly #reached: Scene<LinkedSituation>["reached"];
   #damaged = 0;
@@ -62,7 +68,10 @@ export class Shop {
     this.#reached = reached;
   }
 
-  /** Begins a client that does one thing after another. That bounds the concurrent writes which the search must order. */
+  /**
+   * Runs one client, which calls `act` repeatedly, with a random pause between calls. Waiting for each call bounds the
+   * number of concurrent writes that the linearizability checker must order.
+   */
   async run(pauseMs: number, act: (client: number) => Promise<unknown>): Promise<void> {
     const { http, schedule } = this.clients;
     const client = ++this.#lastClient;
@@ -74,8 +83,8 @@ export class Shop {
   }
 
   /**
-   * Sends a write between two reads, so that a cache must invalidate its entry. Resolves to `undefined` if the clients
-   * have stopped.
+   * Sends a write, and reads an item at every front-end before and after it, so that a missed cache invalidation is
+   * noticed. Resolves to `undefined` if the clients have stopped.
    */
   async write(client: number, change: LinkedWrite, subject?: Subject): Promise<Operation | undefined> {
     const { clients } = this;
@@ -104,7 +113,10 @@ export class Shop {
     return Promise.all(this.clients.ports.map((port) => this.read(client, read, port)));
   }
 
-  /** Few customers shop at a time, so that they reach their limits. */
+  /**
+   * Picks a customer's name. Only two customers shop in each ten-second period, so that they reach their purchase
+   * limits.
+   */
   customer(): string {
     const { schedule } = this.clients;
     return `fan-${Math.floor(schedule.now / 10_000) + schedule.between(1, 2)}`;

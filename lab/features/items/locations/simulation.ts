@@ -1,6 +1,6 @@
 /**
- * In a quarter of the histories the market also has linked items (shop.ts), with clients of their own. The accounting
- * of every item at every location is checked in every history.
+ * In a quarter of the simulated runs, the market also has linked items (bundles, variants and locations; see shop.ts),
+ * with clients of their own. Every run checks that all units of every item are accounted for at every location.
  */
 import { seededRandom } from "../../../../src/lib/random.ts";
 import { definedStocks, type ItemDefinition } from "../../../../src/market/definition/definition.ts";

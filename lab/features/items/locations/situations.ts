@@ -1,4 +1,7 @@
-/** The situations with linked items that a run of many simulated histories must cover. */
+/**
+ * Coverage goals for bundles, variants and locations: each of these situations must occur at least once in a large set
+ * of simulated runs.
+ */
 import type { Line, LinkedAnswer, LinkedRequest } from "../../../check/linked-history.ts";
 
 type Answer = LinkedAnswer & { readonly isHit?: boolean };

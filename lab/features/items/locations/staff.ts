@@ -1,4 +1,7 @@
-/** What the staff of a shop does to linked items while customers order and hold them. */
+/**
+ * Draws the changes that a shop's staff makes to stock, prices, bundles and locations, while customers order and hold
+ * the same items.
+ */
 import type { RequestOf } from "../../../check/linked-history.ts";
 import type { LinkedWrite } from "./requests.ts";
 import { itemNames, type Shop } from "./shop.ts";
@@ -14,7 +17,10 @@ export async function openLocation(shop: Shop, client: number): Promise<void> {
     shop.selling.push("south");
 }
 
-/** The seat never gets a stock of its own. */
+/**
+ * Draws an edit of a bundle's components. It may remove all components, which gives the item a stock of its own, but
+ * never from the item "Seat".
+ */
 export function drawUses({ clients: { schedule } }: Shop): RequestOf<"edit"> {
   const item = schedule.pick(compositeItems);
   return { kind: "edit", item, uses: item !== "Seat" && schedule.chance(0.2) ? {} : schedule.pick(uses) };

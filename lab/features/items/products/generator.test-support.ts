@@ -1,4 +1,6 @@
-/** Random changes of a product's terms and name. */
+/**
+ * Generates random commands that change a product's name and terms of sale (limits and sale dates), for property tests.
+ */
 import fc from "fast-check";
 import type { products } from "../../../../src/features/items/products.ts";
 import { type CommandGenerator, requestId } from "../../generator.test-support.ts";

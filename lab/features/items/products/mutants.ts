@@ -1,4 +1,4 @@
-/** Bugs in products. */
+/** Deliberate bugs in products (groups of variants). The simulator must detect each of them. */
 import type { MutantTable } from "../../../sim/mutant.ts";
 
 export const mutants: MutantTable = {

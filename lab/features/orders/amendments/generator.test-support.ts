@@ -1,4 +1,6 @@
-/** Random commands of the feature `amendments`. */
+/**
+ * Generates random commands that refund an order, reverse a refund, or change an order's metadata, for property tests.
+ */
 
 import fc from "fast-check";
 import type { amendments } from "../../../../src/features/orders/amendments.ts";

@@ -1,4 +1,4 @@
-/** Random commands of the feature `exchanges`. */
+/** Generates random commands that exchange an order's units for others, for property tests. */
 
 import fc from "fast-check";
 import type { exchanges } from "../../../../src/features/orders/exchanges.ts";

@@ -1,4 +1,4 @@
-/** Random returns of units. */
+/** Generates random commands that return units of an order, for property tests. */
 
 import fc from "fast-check";
 import type { CommandOf } from "../../../../src/app/schema.ts";

@@ -1,4 +1,4 @@
-/** Bugs in returns of units. */
+/** Deliberate bugs in returns of ordered units. The simulator must detect each of them. */
 import { assertions, type MutantTable } from "../../../sim/mutant.ts";
 
 export const mutants: MutantTable = {

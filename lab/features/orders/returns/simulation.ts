@@ -1,6 +1,6 @@
 /**
- * Shoppers return units of some purchases, once for each. Those orders are never cancelled: the history would have to
- * say how many of their units are left.
+ * Simulated shoppers return units of some orders, at most once per order. Those orders are never cancelled, because the
+ * history would then have to record how many of their units are left.
  */
 
 import { parseOrder } from "../../../../src/client/parse.ts";
@@ -10,7 +10,7 @@ import type { Simulation } from "../../../sim/market/simulated-feature.ts";
 import { jsonRequest, type Write } from "../../../sim/market/writes.ts";
 import type { Request } from "../../../sim/modules/http.ts";
 
-/** Share of the purchases of one item of which units may be returned. */
+/** The share of single-item purchases that are set aside for a later return. */
 const returnableShare = 0.1;
 
 export const simulation: Simulation<"units of an order were returned"> = {
@@ -39,7 +39,7 @@ export const simulation: Simulation<"units of an order were returned"> = {
   },
 };
 
-/** Returns some units of an order that bought one item. */
+/** Builds the request that returns `quantity` units of the single-item order `number`. */
 function returnOf(item: string, number: number, quantity: number): Write {
   const request = (units: number): Request =>
     jsonRequest("POST", `/orders/${number}/return`, { lines: [{ line: 0, quantity: units }] });
