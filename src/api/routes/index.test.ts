@@ -15,7 +15,7 @@ const context = {
 };
 const refusal = (refused: Refusal) => explainRefusal(context, refused);
 
-test("every refusal has its status, reason and details", () => {
+test("each kind of refusal by the market is converted to the right HTTP status, reason and details", () => {
   const of = { line: 1, id: itemId(3), name: "fox" };
   const shortage = { requested: 9, available: 4 };
   const prices = { priceMinor: 999, limitMinor: 998 };

@@ -1,4 +1,6 @@
-/** The routes and views of all features. OpenAPI lists the routes in this order. */
+/**
+ * Collects every feature's HTTP routes, and the code that renders its replies. OpenAPI lists the routes in this order.
+ */
 
 import { schema } from "../../app/schema.ts";
 import { assert } from "../../lib/assert.ts";
@@ -64,7 +66,7 @@ export const changeCounters = featureApis.flatMap(({ routes }) =>
   routes.flatMap(({ changes }) => changes?.counter ?? []),
 );
 
-/** The metrics that features have in front-ends. */
+/** The Prometheus metrics that the features add to a front-end. */
 export const featureMetrics: Readonly<Record<string, Family>> = Object.assign(
   Object.fromEntries(
     changeCounters.map(({ name, help }) => [name, { type: "counter", labels: ["outcome"], help }]),

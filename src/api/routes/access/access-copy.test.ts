@@ -6,7 +6,10 @@ import { stocks } from "../../../processes/frontend/testing/fake-world.test-supp
 import { openGate } from "../../../protocol/service.ts";
 import { AccessCopy } from "./access-copy.ts";
 
-/** Uses a key at this interval for a minute. Counts the reads from the leader, and the requests that waited for one. */
+/**
+ * Simulates a minute in which a request with an API key arrives every `everyMs`. Returns how often the front-end read
+ * the keys from the leader, and how many requests waited for such a read.
+ */
 function useKey(everyMs: number): { reads: number; waits: number } {
   const market = new FakeMarket(stocks);
   const counts = { reads: 0, waits: 0 };
@@ -32,11 +35,11 @@ function useKey(everyMs: number): { reads: number; waits: number } {
   return counts;
 }
 
-test("each infrequent request with a key, such as a metrics scrape, costs one read from the leader", () => {
+test("when an API key is used only rarely, each of its requests causes exactly one read from the leader", () => {
   assert.deepEqual(useKey(15_000), { reads: 4, waits: 4 });
   assert.deepEqual(useKey(2_000), { reads: 30, waits: 30 });
 });
 
-test("when a key is used frequently, only its first request waits for the leader", () => {
+test("when an API key is used frequently, only its first request waits for a read from the leader", () => {
   for (const everyMs of [50, 350, 900]) assert.equal(useKey(everyMs).waits, 1, `every ${everyMs} ms`);
 });

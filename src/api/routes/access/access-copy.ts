@@ -1,9 +1,10 @@
 /**
- * A front-end's cached copy of the market's access settings and keys.
+ * A front-end's cached copy of the market's access settings and API keys.
  *
- * The kind of access comes with every replica's leadership notice, so strangers never wait for a read. Keys are read
- * from the leader, and count only for `keysValidMs` from when that read was sent. The answer to a revocation is delayed
- * for longer than that, so by then no front-end accepts the key, even one that was paused or cut off.
+ * Every replica's leadership notice includes the kind of access (open, shop or private), so requests without
+ * credentials never wait for a read. API keys are read from the leader, and the copy is trusted only for `keysValidMs`
+ * after that read was sent. The reply to a revocation is delayed for longer than that, so by then no front-end accepts
+ * the revoked key, even a front-end that was paused or cut off.
  */
 
 import { accessState } from "../../../features/access/feature.ts";
@@ -24,12 +25,17 @@ import { hasRules } from "../../http/request/has-rules.ts";
 import type { ReplicaClient } from "../../http/services/replica-client.ts";
 
 const keysValidMs = 1_000;
-/** Assumption: clock rates differ by at most 10 %. */
+/** After this time, every front-end's cached API keys have expired. Assumption: clock rates differ by at most 10 %. */
 export const keysOutdatedMs = keysValidMs * leaseTimes.driftMargin;
-/** Keys are read ahead of time if one is used when the copy is this old. A single request thus costs a single read. */
+/**
+ * If an API key is used when the cached keys are at least this old, the front-end refreshes them before they expire. An
+ * isolated request thus causes only one read from the leader.
+ */
 const renewAfterMs = 400;
 const retryMs = 50;
-/** How long a request waits for the copy to be refreshed. This is longer than a change of leader takes. */
+/**
+ * How long a request may wait for the cached API keys to be refreshed. This is longer than a change of leader takes.
+ */
 const waitMs = 2_000;
 const waitingMax = 20_000;
 
@@ -46,11 +52,13 @@ interface Waiter {
 
 export class AccessCopy {
   readonly #host: CopyHost;
-  /** The stored access settings. Their limits may be less recent than `kind`. */
+  /**
+   * The access settings as last read from the leader. `kind` may be newer, because it also uses the replicas' notices.
+   */
   access: AccessRow = defaultAccess;
   hasSuspendedKeys = false;
   #keys: ReadonlyMap<number, KeyRow> = new Map();
-  /** The send time and the log position of the read that produced this copy. */
+  /** When the last successful read of the API keys was sent, and the log position at which the leader answered it. */
   #readMs = Number.NEGATIVE_INFINITY;
   #position = 0;
   #usedMs = Number.NEGATIVE_INFINITY;
@@ -58,18 +66,18 @@ export class AccessCopy {
   #isReading = false;
   #waiting: Waiter[] = [];
   /**
-   * The access level that this host last saw. It is needed until a leader reports, because other replicas may lag far
-   * behind.
+   * The access level (an index in `accessKinds`) that this host saved last. The front-end enforces at least this level
+   * until a leader reports the current one, because other replicas may lag far behind.
    */
   remembered: number | undefined;
-  /** The access level that `up --access` asked for. It is kept until the market has applied it. */
+  /** The access level that the operator requested with `bazaar up --access`. Cleared once the market has applied it. */
   requested: { readonly level: number; readonly run: number } | undefined;
 
   constructor(host: CopyHost) {
     this.#host = host;
   }
 
-  /** Whether `kind` is reliable: a replica has reported it, or no report can be expected. */
+  /** Whether `kind` is reliable: a replica has reported the kind of access, or no report can be expected. */
   get isKnown(): boolean {
     const { replicas } = this.#host;
     if (replicas.rules !== undefined) return true;
@@ -79,7 +87,7 @@ export class AccessCopy {
     );
   }
 
-  /** The index of the stored kind in `accessKinds`. */
+  /** The market's stored kind of access, as an index in `accessKinds`. A higher level is stricter. */
   get level(): number {
     const { gate, rules } = this.#host.replicas;
     const told =
@@ -90,7 +98,7 @@ export class AccessCopy {
   }
 
   get kind(): AccessKind {
-    // A later version may know stricter kinds.
+    // An unknown level comes from a newer version of Bazaar, so it is treated as the strictest known kind.
     return accessKinds[Math.max(this.level, this.requested?.level ?? 0)] ?? "private";
   }
 
@@ -101,7 +109,7 @@ export class AccessCopy {
       : this.access.hideSalesFigures === true;
   }
 
-  /** Whether the market may have keys, according to the replicas' notices. */
+  /** Whether the market may have API keys. If not, neither the replicas' notices nor this copy show any. */
   get mayHaveKeys(): boolean {
     return this.#host.replicas.gate.changed > 0 || this.#keys.size > 0;
   }
@@ -110,19 +118,21 @@ export class AccessCopy {
     return this.#keys.get(id);
   }
 
-  /** Whether the copy can say if this key is valid, for a request that arrived at `sinceMs`. */
+  /** Whether the cached API keys are recent enough to check key `id`, for a request that arrived at `sinceMs`. */
   knowsKey(id: number, sinceMs: number): boolean {
     const nowMs = this.#host.now();
     this.#usedMs = nowMs;
     const { gate, rules } = this.#host.replicas;
-    // A market with older rules has no keys. While the rules are unknown, the key may exist.
+    // Older rules versions have no API keys. While the market's rules version is unknown, the key may exist.
     if (rules !== undefined && !hasRules(rules, accessSince)) return true;
-    // A key may be newer than the copy, and than the last notice.
+    // The API key may have been created after this copy was read, and even after the replicas' last notice.
     const isNewEnough = id <= this.#position || this.#readMs >= sinceMs;
     return isNewEnough && nowMs < this.#readMs + keysValidMs && gate.changed <= this.access.changed;
   }
 
-  /** Calls `then` when the condition is met, or when that has taken too long. */
+  /**
+   * Refreshes the copy until `isMet` returns true, and calls `then(true)`. Calls `then(false)` on timeout or overload.
+   */
   when(isMet: () => boolean, then: Waiter["then"]): void {
     if (this.#waiting.length >= waitingMax) return then(false);
     const nowMs = this.#host.now();
@@ -149,7 +159,7 @@ export class AccessCopy {
       this.#isReading = false;
       const [state] = (found.kind === "rows" && tryReadRows(found.rows, accessState)) || [];
       if (found.kind === "rows" && state !== undefined) this.#store(state, found.position, sentMs);
-      // Requests with made-up keys must not keep the leader busy.
+      // Pause between reads, so that requests with made-up API keys cannot keep the leader busy.
       this.#retryAtMs = sentMs + retryMs;
       this.#notify(now());
     });

@@ -1,9 +1,12 @@
-/** Keys and buyers' tokens for tests. */
+/** Test helpers that create API keys and buyers' tokens. */
 import assert from "node:assert/strict";
 import { SignJWT } from "jose";
 import type { World } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
-/** The token of local subcommands, as configured in the test front-end. */
+/**
+ * Headers that authenticate as a `bazaar` subcommand on the market's own machine. The test front-end accepts this
+ * token.
+ */
 export const localTokenHeaders = bearer("local-token");
 
 export interface Key {
@@ -38,7 +41,7 @@ export async function buyerOf(
   );
 }
 
-/** A request with a JSON body, or without one. */
+/** Builds the options for `fetch`, with an optional JSON body. */
 export function jsonRequest(method: string, headers: Record<string, string>, body?: object): RequestInit {
   return {
     method,

@@ -1,4 +1,4 @@
-/** The routes that manage keys and the market's kind of access. */
+/** The routes that manage API keys and the market's kind of access (open, shop or private). */
 
 import { randomFillSync } from "node:crypto";
 import { accessState } from "../../../features/access/feature.ts";
@@ -185,23 +185,23 @@ export const api = featureApi({
     unauthorized: {
       ...commonErrorKinds.unauthorized,
       message:
-        "The key was revoked, or the market was closed to strangers, while this request was under way. Nothing happened.",
+        "While this request was under way, its API key was revoked, or the market began to require API keys. Nothing happened.",
     },
     "key-not-found": {
       status: 404,
       meaning: "There is no such key.",
-      message: "There is no such key. `GET /keys` and `bazaar key list` show them.",
+      message: "There is no API key with this id. `GET /keys` and `bazaar key list` show them.",
     },
     "key-revoked": {
       status: 409,
       meaning: "A revoked key cannot be resumed.",
       isFinal: true,
-      message: "This key was revoked, and cannot be resumed. Add a new one.",
+      message: "This API key was revoked, and cannot be resumed. Add a new one.",
     },
     "too-many-keys": {
       status: 409,
       meaning: "A market has at most 200 keys.",
-      message: `The market has ${keysMax} keys, which is the maximum. Revoke one first.`,
+      message: `The market has ${keysMax} API keys, which is the maximum. Revoke one first.`,
     },
     "buyer-limit": {
       status: 429,
@@ -213,7 +213,7 @@ export const api = featureApi({
             available === allowed
               ? `A buyer can hold at most ${allowed} units at once. Ask for fewer.`
               : `A buyer can hold ${allowed} units at once, and this buyer can add only ${available} more. Ask for fewer, or release a hold.`,
-          seconds: `A buyer can keep an item in holds for ${allowed} seconds, and this buyer has used up that time. Try again in ${ticks} seconds.`,
+          seconds: `This buyer has already kept this item on hold for the maximum of ${allowed} seconds. Try again in ${ticks} seconds.`,
           items: `A buyer can hold ${allowed} different items within a period, and this buyer can add only ${available} more. Try again in ${ticks} seconds.`,
         })[limit],
       headers: ({ limit, allowed, available, ticks: seconds }) =>

@@ -1,4 +1,4 @@
-/** Tells a client what its key permits. The back office asks this when somebody signs in. */
+/** Tells a client what its API key permits. The back office calls this route when somebody signs in. */
 
 import { scopes } from "../../../features/access/tables.ts";
 import { marketDecimals } from "../../../market/definition/currency.ts";

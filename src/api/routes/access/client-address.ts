@@ -1,6 +1,6 @@
 /**
- * Determines a request's client address. Anybody can forge `X-Forwarded-For`, so it is read from the right, and only
- * through trusted proxies.
+ * Determines a request's client address. Anybody can forge `X-Forwarded-For`, so its entries are read from right to
+ * left, and each is believed only if a trusted proxy added it.
  */
 import ipaddr from "ipaddr.js";
 import type { Peer, RequestHead } from "../../http/request/caller.ts";
@@ -9,7 +9,7 @@ import { RecentMap } from "./recent-map.ts";
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6;
 
-/** Some proxies add the port. IPv4 addresses in IPv6 count as IPv4. */
+/** Parses an IP address, ignoring the port that some proxies add. An IPv4-mapped IPv6 address is returned as IPv4. */
 function parse(text: string): Address | undefined {
   const bare = text.trim().replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, "$1$2");
   return ipaddr.isValid(bare) ? ipaddr.process(bare) : undefined;
@@ -22,7 +22,7 @@ function parseRange(text: string): readonly [Address, number] {
 }
 
 interface Hop {
-  /** Identifies the client. For IPv6 this is the /64 prefix, because one subscriber has all of its addresses. */
+  /** The address that identifies the client. For IPv6 it is the /64 prefix, because one subscriber owns a whole /64. */
   readonly client: string;
   readonly isTrusted: boolean;
 }
@@ -34,10 +34,13 @@ export interface ClientAddresses {
   readonly isProxy: (peer: Peer) => boolean;
 }
 
-/** `trusted`: addresses, or ranges such as `10.0.0.0/8`. */
+/**
+ * Creates the functions that find a request's client. `trusted` lists the proxies, as addresses or ranges
+ * (`10.0.0.0/8`).
+ */
 export function clientAddresses(trusted: readonly string[]): ClientAddresses {
   const ranges = trusted.map(parseRange);
-  // Parsing an address takes longer than answering a cached read.
+  // Parsed addresses are cached, because parsing one takes longer than answering a read from the item cache.
   const known = new RecentMap<Hop>(20_000);
   const hopAt = (text: string): Hop | undefined => {
     const remembered = known.get(text);

@@ -1,6 +1,6 @@
 /**
- * Tells who an `Authorization` header names: the operator, a key, or a buyer. Whether that key is still valid is for the
- * caller to check. What was verified is remembered by the header's text, so a repeated one costs a look-up.
+ * Finds out whom an `Authorization` header identifies: the operator, an API key, or a buyer. This module does not check
+ * whether the API key was revoked. Verified headers are cached, so a repeated header costs only a map look-up.
  */
 import { hash, timingSafeEqual } from "node:crypto";
 import type { KeyRow } from "../../../features/access/tables.ts";
@@ -19,21 +19,24 @@ const tokenLifetimeMsMax = (24 * 60 + 1) * 60_000;
 const tokenCharactersMax = 4_096;
 const cachedCredentialsMax = 50_000;
 
-/** `actor.key.id` is 0 for the operator, who may do everything. */
+/** Who sent a verified `Authorization` header. For the operator, who may do everything, `actor.key.id` is 0. */
 export interface Identity {
   readonly actor: Actor & Required<Pick<Actor, "key">>;
-  /** Unix milliseconds. */
+  /** When the credential expires, in Unix milliseconds. */
   readonly expiresMs: number;
 }
 
-/** A header that names one of the market's keys, and is still to be verified. */
+/**
+ * An `Authorization` header that refers to one of the market's API keys, but whose secret or signature is not verified
+ * yet.
+ */
 export interface UnverifiedCredential {
   readonly keyId: number;
   readonly text: string;
   readonly isBuyer: boolean;
 }
 
-/** Derives a key's secret from the market's secret and the key's nonce. The result is never stored. */
+/** Derives an API key's secret from the market's secret and the key's nonce. The result is never stored. */
 export function keySecret(
   keys: Pick<RouteContext["idempotencyKeys"], "secretFor">,
   { id, nonce }: KeyRow,
@@ -43,10 +46,15 @@ export function keySecret(
 
 const actorOf = ({ id, name }: KeyRow): Identity["actor"] => ({ key: { id, name } });
 
-/** Going through a string puts the digest in Node's buffer pool, which is cheaper than allocating a separate buffer. */
+/**
+ * Hashes a secret with SHA-256. Converting via a string uses Node's buffer pool, which is cheaper than a new buffer.
+ */
 const digest = (secret: string): Buffer => Buffer.from(hash("sha256", secret, "binary"), "binary");
 
-/** The `kid` of what looks like a JWT, which libraries write as a text or as a number. */
+/**
+ * Returns the key id (`kid`) in a JWT's header, without verifying the token. Libraries write it as a string or a
+ * number.
+ */
 function keyIdOfToken(token: string): number | undefined {
   const [, encoded] = /^([\w-]+)\.[\w-]*\.[\w-]*$/.exec(token) ?? [];
   const kid = readTokenHeader(encoded ?? "")?.kid;
@@ -55,7 +63,7 @@ function keyIdOfToken(token: string): number | undefined {
 
 export class Credentials {
   readonly #keys: RouteContext["idempotencyKeys"];
-  /** Tokens are compared by their hashes and in constant time, which reveals nothing about either. */
+  /** The hashes and names of the operator's tokens. Hashes are compared in constant time, so timing reveals nothing. */
   readonly #operators: readonly (readonly [digest: Buffer, name: string])[];
   readonly #verified = new RecentMap<Identity>(cachedCredentialsMax);
   readonly #signers = new WeakMap<KeyRow, Hmac>();
@@ -73,7 +81,10 @@ export class Credentials {
     this.#operators = all.flatMap(([hashed, name]) => (hashed ? [[hashed, name] as const] : []));
   }
 
-  /** Parses the header. Returns `none` if it has no bearer token, and `foreign` if the token does not belong to this market. */
+  /**
+   * Parses an `Authorization` header. Returns `none` if it has no bearer token, and `foreign` if the token does not
+   * belong to this market.
+   */
   read(authorization: string): Identity | UnverifiedCredential | "none" | "foreign" {
     const known = this.#verified.get(authorization);
     if (known !== undefined && (known.actor.buyer === undefined || Date.now() < known.expiresMs))
@@ -93,14 +104,17 @@ export class Credentials {
     return keyId === undefined ? "foreign" : { keyId, text, isBuyer: digits === undefined };
   }
 
-  /** Verifies a buyer's token of the usual form synchronously. Any other claim must go through `verify`. */
+  /**
+   * The synchronous fast path for an ordinary buyer's token. If it returns undefined, the credential must go through
+   * `verify`.
+   */
   verifyAtOnce(authorization: string, claim: UnverifiedCredential, key: KeyRow): Identity | undefined {
     const claims = claim.isBuyer && readPlainToken(claim.text, this.#signerOf(key), Date.now());
     const identity = claims && this.#buyerOf(authorization, claims, key);
     return typeof identity === "object" ? identity : undefined;
   }
 
-  /** Verifies a claim against the key that it names. Resolves to the identity, or to an error message. */
+  /** Verifies a credential against the API key that it refers to. Resolves to the identity, or to an error message. */
   async verify(authorization: string, claim: UnverifiedCredential, key: KeyRow): Promise<Identity | string> {
     const secret = keySecret(this.#keys, key);
     if (!claim.isBuyer)
@@ -127,7 +141,7 @@ export class Credentials {
       return "A buyer's token must expire within a day; exp is in Unix seconds.";
     const buyer = readValue(text, claims.sub, "The sub claim of a buyer's token");
     if ("status" in buyer) return `${buyer.message}.`;
-    // Customers are stored in NFC, so another form would name somebody else's orders.
+    // Customer names are stored in Unicode NFC. Accepting another form could give this buyer somebody else's orders.
     if (buyer.value !== claims.sub)
       return "The sub claim of a buyer's token must be in Unicode's normal form C.";
     return this.#remember(authorization, { ...actorOf(key), buyer: buyer.value }, expiresMs);
@@ -142,5 +156,5 @@ export class Credentials {
   }
 }
 
-/** An unknown key and a wrong secret get the same message. */
+/** The error message for an unknown API key. A known key with a wrong secret gets the same message. */
 export const unknownKey = "This market does not know this key. `bazaar key list` shows its keys.";

@@ -1,6 +1,6 @@
 /**
- * The access feature's background work in a front-end: it applies `up --access`, saves the kind of access, and issues
- * warnings.
+ * A front-end's background work for access control: it applies `bazaar up --access`, saves the market's kind of access
+ * (open, shop or private) to a file, and warns of unsafe setups.
  */
 
 import { accessSettings } from "../../../features/access/operation.ts";
@@ -26,7 +26,7 @@ export class Gatekeeper implements BackgroundHooks {
   /** The file in the data directory that records the kind of access that this host last saw. */
   readonly #file: string | undefined;
   readonly #isUnencrypted: boolean;
-  /** Whether the requested kind comes from `--min-access`. */
+  /** Whether the requested kind of access is only a minimum (`--min-access`), rather than exact (`--access`). */
   readonly #isMinimum: boolean;
   #isApplying = false;
   #isWriting = false;
@@ -47,7 +47,7 @@ export class Gatekeeper implements BackgroundHooks {
     else void this.#recall(this.#file);
   }
 
-  /** Whether `up --access` has taken effect, or cannot take effect yet. */
+  /** Whether `bazaar up --access` has taken effect, or the market's rules version is too old to apply it. */
   isReady(): boolean {
     return this.copy.requested === undefined || this.#lacksRules;
   }
@@ -55,7 +55,7 @@ export class Gatekeeper implements BackgroundHooks {
   get #lacksRules(): boolean {
     const needed = this.#isMinimum ? correctionsSince : accessSince;
     const { rules } = this.#context.replicas;
-    // While the rules are unknown, the front-end must keep waiting for `--access` to take effect.
+    // While the rules version is unknown, the front-end must keep waiting for `--access` to take effect.
     return rules !== undefined && !hasRules(rules, needed);
   }
 
@@ -88,14 +88,14 @@ export class Gatekeeper implements BackgroundHooks {
       isOpen && seen.proxy && `The market is open, and requests come through a proxy. ${openAdvice}`,
       kind !== "open" &&
         seen.untrustedProxy &&
-        "Requests come through a proxy, so all strangers share one limit. Name it with --trust-proxy.",
+        "Requests come through a proxy that is not trusted, so all anonymous callers share one rate limit. Give the proxy's address with --trust-proxy.",
       kind !== "open" &&
         requested !== undefined &&
         requested.level > this.copy.level &&
         this.#lacksRules &&
         `--${this.#isMinimum ? "min-" : ""}access ${kind} holds only on this host: processes of an older version still serve the market openly. Upgrade them.`,
       this.copy.hasSuspendedKeys &&
-        "Keys are suspended since a restore, so their programs are refused. See `bazaar key list`, and resume or revoke each.",
+        "Keys are suspended after a restore, so requests that use these API keys are refused. See `bazaar key list`, and resume or revoke each.",
     ];
     return {
       access: kind,
@@ -117,8 +117,8 @@ export class Gatekeeper implements BackgroundHooks {
   }
 
   /**
-   * Submits the kind of access that `up` requested. The market applies each run of `up` once, and the access copy shows
-   * when it has.
+   * Submits the command that sets the kind of access requested by `bazaar up`. The market applies it once for each run
+   * of `up`. The front-end's copy of the access settings shows when that has happened.
    */
   async #apply(): Promise<void> {
     const { requested } = this.copy;

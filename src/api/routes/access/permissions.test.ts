@@ -27,7 +27,7 @@ const rows = Array.from(
   },
 );
 
-test("the table in docs/access.md has every route", () => {
+test("the permissions table in docs/access.md lists every route", () => {
   const routes = [...featureApis.flatMap(({ routes }) => routes), ...operationRoutes];
   assert.deepEqual(
     [...new Set(rows.map(({ method, path }) => `${method} ${path.replace(/\?.*/, "")}`))].sort(),
@@ -43,10 +43,11 @@ const markets = [
   { kind: "private", hasToken: true, strangers: ["private"] },
 ];
 
-// The markets take turns. They share a thread, so one that renders a page could make another miss the deadline of a read.
-describe("each caller may do exactly what the table says", () => {
+// These tests run one at a time. Their markets share a thread, so one that renders a page could make another's read
+// time out.
+describe("each kind of caller may call exactly the routes that the table in docs/access.md allows", () => {
   for (const { kind, hasToken, strangers } of byDepth(markets.slice(3, 4), markets)) {
-    test(`in a market that is ${kind}, ${hasToken ? "with" : "without"} a token`, async (t) => {
+    test(`every route enforces its documented permissions with ${kind} access, ${hasToken ? "with" : "without"} BAZAAR_TOKEN`, async (t) => {
       const world = await worldFor(t, {
         ...(hasToken && { token: "sesame" }),
         cache: 64,
@@ -69,7 +70,8 @@ describe("each caller may do exactly what the table says", () => {
       await setAccess(world, { kind, requestsPerBuyer: 0, requestsPerAddress: 0 });
       const wrong: string[] = [];
       for (const [i, row] of rows.entries()) {
-        // A malformed body or id is refused only after the permission was checked, and changes nothing.
+        // Use a malformed body or id, so that the request changes nothing. It is refused only after the permission
+        // check.
         const path = row.path.replace(":name", "FishCo").replace(/:\w+/, "x");
         const spellings = [
           path.replace("/items", "/stocks"),

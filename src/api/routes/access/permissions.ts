@@ -1,4 +1,4 @@
-/** Which callers may make which calls. docs/access.md has the resulting table. */
+/** Decides which callers may use which routes. docs/access.md has the resulting table. */
 
 import type { AccessKind, KeyRow } from "../../../features/access/tables.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
@@ -23,7 +23,7 @@ export const tokenWrong = problem(
 );
 const signerInvalid = problem(
   "invalid-token",
-  "The key that has signed this token was revoked, or is suspended. Get a new token from the shop.",
+  "The API key that signed this buyer's token was revoked or suspended. Get a new token from the shop.",
 );
 const notForBuyers = problem(
   "forbidden",
@@ -41,7 +41,7 @@ export function strangerPermissionProblem(
   return strangers === "tokenless" && hasToken ? tokenMissing : undefined;
 }
 
-/** Returns the error if the key is not accepted. */
+/** Returns the error for an API key that is revoked or suspended, or undefined if the key is active. */
 function statusProblem(key: KeyRow | undefined): Problem | undefined {
   if (key?.status === "active") return undefined;
   const why =
@@ -51,7 +51,10 @@ function statusProblem(key: KeyRow | undefined): Problem | undefined {
   return problem("invalid-token", `The key ${why}`);
 }
 
-/** Checks the permissions of a key, or of a buyer whose token it has signed. They are the same in every kind of access. */
+/**
+ * Returns the error if an API key, or a buyer whose token that key signed, may not use the route. The result does not
+ * depend on the market's kind of access.
+ */
 export function keyPermissionProblem(
   allow: AccessRule,
   { buyer }: Actor,

@@ -15,7 +15,7 @@ function sign(header: object, claims: unknown, secret = "secret"): string {
 const usual = { sub: "ann", exp: 101 };
 const nowMs = 100_000;
 
-test("the fast path accepts an ordinary token, with the same claims as jose", async () => {
+test("the synchronous JWT check accepts an ordinary token, and returns the same claims as the jose library", async () => {
   for (const token of [sign({}, usual), sign({ typ: "JWT" }, { ...usual, iat: 99, sub: "Zoë", cart: [1] })]) {
     const claims = await verifyToken(token, "secret", nowMs);
     assert.equal(typeof claims, "object");
@@ -23,7 +23,7 @@ test("the fast path accepts an ordinary token, with the same claims as jose", as
   }
 });
 
-test("a token's nbf may be up to a minute ahead", async () => {
+test("a buyer's token is accepted if its not-before time (nbf) is at most a minute in the future", async () => {
   for (const nbf of [100, 100.25, 160])
     assert.deepEqual(await verifyToken(sign({}, { ...usual, nbf }), "secret", nowMs + 500), {
       ...usual,
@@ -31,7 +31,7 @@ test("a token's nbf may be up to a minute ahead", async () => {
     });
 });
 
-test("the fast path accepts no token that jose refuses", async () => {
+test("the synchronous JWT check accepts no token that the jose library refuses", async () => {
   const [head, , signature] = sign({}, usual).split(".");
   const tokens = [
     sign({}, usual, "other"),

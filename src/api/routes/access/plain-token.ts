@@ -1,6 +1,7 @@
 /**
- * Accepts the usual form of a buyer's token at once. `jose` verifies on a thread pool, which took half of a front-end's
- * time in a sale, where every buyer brings a new token. Nothing is refused here: `jose` verifies every other token.
+ * A synchronous fast path that verifies ordinary buyers' tokens (JWTs). The `jose` library verifies on a thread pool,
+ * which took half of a front-end's time during a sale, where every buyer brings a new token. The fast path never
+ * refuses a token: whatever it cannot accept is passed on to `jose`.
  */
 import { type Hmac, isSameSignature } from "../../../lib/hmac.ts";
 import { isFields } from "../../http/schemas/reader.ts";
@@ -9,7 +10,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-/** A token's header or claims; `undefined` unless the part is a JSON object. */
+/** Decodes the header or the claims of a JWT. Returns `undefined` unless that part is a JSON object. */
 function readTokenPart(part: string): Fields | undefined {
   try {
     const value: unknown = JSON.parse(decoder.decode(Buffer.from(part, "base64url")));
@@ -28,8 +29,8 @@ export function readTokenHeader(part: string): Fields | undefined {
 }
 
 /**
- * The claims of an unexpired token that is signed with HS256 (RFC 7515, 5.2), and has no extension and no `nbf`.
- * `token` is three parts of base64url, separated by dots.
+ * Returns the claims of a JWT that is unexpired, is correctly signed with HS256 (RFC 7515, 5.2), and has neither `crit`
+ * nor `nbf`. Otherwise returns undefined. `token` must be three base64url parts, separated by dots.
  */
 export function readPlainToken(token: string, sign: Hmac, nowMs: number): Fields | undefined {
   const [head = "", body = "", signature = ""] = token.split(".");

@@ -10,8 +10,8 @@ import { addKey, buyerOf, localTokenHeaders, setAccess } from "./access.test-sup
 type Headers = Record<string, string>;
 
 /**
- * Starts a market that requires keys and has a cache. Its product Air has the hidden variant Secret and the visible
- * variant Plain.
+ * Starts a market that requires API keys and has a cache. Its product "Air" has the hidden variant "Secret" and the
+ * visible variant "Plain".
  */
 async function closedShop(t: TestContext, options?: WorldOptions) {
   const prepare: WorldOptions["prepare"] = (replica) => {
@@ -33,8 +33,8 @@ async function closedShop(t: TestContext, options?: WorldOptions) {
   return { ...shop, id, buyer, admin, read, warm };
 }
 
-describe("privacy", { concurrency: true }, () => {
-  test("no read shows a hidden item to strangers or buyers, whoever has filled the cache", async (t) => {
+describe("hidden items and hidden sales figures", { concurrency: true }, () => {
+  test("no read shows a hidden item to strangers or buyers, even after an admin's request has filled the cache", async (t) => {
     const { id, buyer, admin, read, warm, send, ok, refused } = await closedShop(t);
     await admin("POST /stocks", {
       name: "Secret draft",
@@ -75,7 +75,7 @@ describe("privacy", { concurrency: true }, () => {
     await refused("item-not-found", "GET /stocks/Plain");
   });
 
-  test("a hidden item looks nonexistent to a buyer, who still keeps units held before it was hidden", async (t) => {
+  test("a buyer cannot hold a hidden item, which appears not to exist, but keeps units held before it was hidden", async (t) => {
     const { id, buyer, admin, send, ok, refused } = await closedShop(t);
     await admin("POST /sales", { name: "drop", items: ["Secret"] });
     const hold = await ok("POST /holds", linesOf({ Plain: 2 }), buyer);
@@ -113,7 +113,7 @@ describe("privacy", { concurrency: true }, () => {
     }
   });
 
-  test("a bundle is sold without naming the hidden item that it uses", async (t) => {
+  test("a buyer can buy a bundle that contains a hidden item, and no reply to the buyer names that item", async (t) => {
     const { buyer, admin, ok, read, refused } = await closedShop(t);
     await admin("POST /stocks", { name: "Box", priceMinor: 1, uses: [{ name: "Secret", units: 2 }] });
     const hold = () =>
@@ -129,7 +129,7 @@ describe("privacy", { concurrency: true }, () => {
     }
   });
 
-  test("a cached bundle stops naming an item when that item or its product is hidden", async (t) => {
+  test("a cached bundle no longer names one of its component items once that item or its product is hidden", async (t) => {
     const { admin, read, warm } = await closedShop(t);
     await admin("POST /stocks", { name: "Box", topic: "sets", priceMinor: 1, uses: [{ name: "Plain" }] });
     const paths = ["/stocks/Box", "/stocks?topic=sets"];
@@ -141,7 +141,7 @@ describe("privacy", { concurrency: true }, () => {
       }
   });
 
-  test("live stock omits hidden items, and an anonymous stream ends once the market requires keys", async (t) => {
+  test("the live stock stream omits hidden items for strangers, and a stranger's stream ends when an open market begins to require API keys", async (t) => {
     const { world, admin, refused } = await closedShop(t);
     const open = (headers?: Headers) => openPage(`${world.url}/live?product=Air`, headers);
     const [own, strangers] = [await open(localTokenHeaders), await open()];
@@ -158,7 +158,7 @@ describe("privacy", { concurrency: true }, () => {
     own.close();
   });
 
-  test("hidden sales figures are shown only to keys, including in cached and dialect replies", async (t) => {
+  test("with hideSalesFigures, strangers and buyers see no sales figures, even in replies from the cache", async (t) => {
     const { world, buyer, admin, read, warm, ok, refused } = await closedShop(t, { dialect: "flask" });
     await admin("POST /sales", { name: "drop", items: ["Plain"] });
     const figures = /volume|unitsSold|admitted|buyers/;
@@ -185,7 +185,7 @@ describe("privacy", { concurrency: true }, () => {
     for (const path of paths) assert.match(await read(path), figures, path);
   });
 
-  test("an export carries `hidden`, and importing it changes only what was edited", async (t) => {
+  test("the CSV export of items has a `hidden` column, and an import changes an item's visibility only if that cell was edited", async (t) => {
     const [first, second] = [await shopFor(t), await shopFor(t)];
     const exported = async () => (await fetch(`${first.world.url}/stocks?format=csv`)).text();
     const hiddenAfter = async ({ world, ok }: typeof first, body: string) => {

@@ -3,7 +3,7 @@ import { type Problem, problem } from "../../http/request/problem.ts";
 import { RecentMap } from "./recent-map.ts";
 
 const windowMs = 1_000;
-/** If more than twice this many clients call within one second, some are forgotten and get a fresh allowance. */
+/** The limiter tracks at most twice this many clients. If more call within one second, some get a fresh allowance. */
 const clientsMax = 100_000;
 
 export class RateLimit {
@@ -11,7 +11,7 @@ export class RateLimit {
   readonly #wholeAtMs = new RecentMap<number>(clientsMax);
   #ageAtMs = 0;
 
-  /** Counts a request, unless it is beyond the limit. `perSecond` 0: there is no limit. */
+  /** Counts a request and returns true, or returns false if it exceeds the limit. A `perSecond` of 0 means no limit. */
   take(client: string, perSecond: number, nowMs: number): boolean {
     if (perSecond === 0) return true;
     if (nowMs >= this.#ageAtMs) {

@@ -1,4 +1,7 @@
-/** A map of bounded size. It keeps what was set in its current generation and in the one before. */
+/**
+ * A map of bounded size that forgets old entries. It has two generations; when the current one is full, the older is
+ * dropped.
+ */
 export class RecentMap<Value> {
   readonly #generationMax: number;
   #current = new Map<string, Value>();
@@ -17,7 +20,7 @@ export class RecentMap<Value> {
     this.#current.set(key, value);
   }
 
-  /** Begins a new generation. */
+  /** Drops the older generation of entries, and begins a new one. */
   age(): void {
     this.#earlier = this.#current;
     this.#current = new Map();

@@ -1,10 +1,10 @@
 /** Checks the signature and the times of a buyer's token. This module is loaded on first use. */
 import { errors, jwtVerify } from "jose";
 
-/** The shop's clock may be so many seconds ahead when it sets `nbf`. */
+/** How many seconds the shop's clock may be ahead of this machine's when it sets a token's not-before time (`nbf`). */
 const clockTolerance = 60;
 
-/** The token's claims, or what is wrong with it, as the end of a sentence. */
+/** Verifies a buyer's token. Returns its claims, or a phrase that says what is wrong with it, such as "has expired". */
 export async function verifyToken(
   token: string,
   secret: string,
@@ -13,7 +13,8 @@ export async function verifyToken(
   try {
     const options = { algorithms: ["HS256"], requiredClaims: ["exp", "sub"], currentDate: new Date(nowMs) };
     const { payload } = await jwtVerify(token, Buffer.from(secret), { ...options, clockTolerance });
-    // jose applies the tolerance to `exp` too.
+    // Check the expiry again, because jose also applies the clock tolerance to `exp`, and would accept an expired
+    // token.
     return Number(payload.exp) > Math.floor(nowMs / 1_000) ? payload : "has expired";
   } catch (error) {
     if (error instanceof errors.JWTExpired) return "has expired";

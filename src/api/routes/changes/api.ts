@@ -1,4 +1,4 @@
-/** The feed of changes over HTTP. */
+/** The HTTP routes of the change feed, and of an order's history. */
 
 import { periodParameters, withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";

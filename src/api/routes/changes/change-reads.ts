@@ -1,9 +1,10 @@
 /**
- * `GET /changes`: everything that changed the market, in the log's order. A reader continues after the `next` of its
- * last page, and gets each change once, however long it was away. With `wait`, the reply to a reader that has seen
- * everything is delayed until there is something new.
+ * `GET /changes`: everything that changed the market, in log order. A client passes the `next` of its last page as
+ * `after`, and so gets each change once, however long it was away. With `wait`, the request is a long poll: if the
+ * client has seen everything, the reply is delayed until there is a new change.
  *
- * Pages are read from followers, like lists of orders. They are complete up to `next`, whichever replica answers.
+ * Pages are read from followers, like lists of orders. A page has every change up to its `next`, whichever replica
+ * answers.
  */
 
 import { type Position, position } from "../../../lib/units.ts";
@@ -62,7 +63,9 @@ type ChangesQuery = Extract<ListQuery, { kind: "changes" }>;
 interface ChangesRead {
   readonly http: NodeHttpContext;
   readonly query: ChangesQuery;
-  /** An empty reply is not sent before this time. */
+  /**
+   * When the long poll times out. Until then, the front-end waits for a change instead of replying with an empty page.
+   */
   readonly waitUntilMs: number;
 }
 
@@ -80,7 +83,7 @@ export class ChangeReads {
     this.#pages = pages;
   }
 
-  /** Readers that wait get their empty replies soon. */
+  /** Ends the long polls for a shutdown: each soon gets an empty page. */
   stop(): void {
     this.#stopping = true;
   }
@@ -104,7 +107,7 @@ export class ChangeReads {
     });
   }
 
-  /** The first page includes every change that was acknowledged before the request. */
+  /** Starts the read at a position that includes every change that was acknowledged before the request arrived. */
   #readFirst(read: ChangesRead): void {
     whenCurrent(this.#services, this.#lease, (freshness) => {
       if (freshness === undefined) failRead(read.http, linearizable);
@@ -125,7 +128,8 @@ export class ChangeReads {
     if (found.kind === "failed") return failRead(http, linearizable);
     if (found.next === undefined) {
       if (query.item === undefined) return failRead(http, linearizable);
-      // The item may have been renamed. An empty page would wrongly tell the reader that nothing has happened.
+      // No item has this name, perhaps because it was renamed. An empty page would wrongly say that nothing has
+      // changed.
       return respondProblem(http, itemNotFound(query.item), withPosition([], found.position));
     }
     const next = position(found.next);
@@ -134,7 +138,7 @@ export class ChangeReads {
     const mayWait = !this.#stopping && !isDisconnected(http);
     if (isEmpty && mayWait) {
       const rest = { ...read, query: { ...query, after: next } };
-      // The replica stopped searching before it came to the end.
+      // The replica stopped searching before the end of the feed, so ask it to continue.
       if (next < found.position && nowMs < Math.max(waitUntilMs, http.startedMs + changeLimits.continueMs))
         return this.#ask(rest, freshness);
       if (nowMs < waitUntilMs) return this.#awaitNext(rest, next);
@@ -148,7 +152,10 @@ export class ChangeReads {
       : waitUntilMs;
   }
 
-  /** Waits for the log to advance. That happens every second even without changes, so the wait is short. */
+  /**
+   * Waits until a replica's position passes `seen`, and then reads again. The leader adds a tick command every second
+   * even without changes, so the wait is short.
+   */
   #awaitNext(read: ChangesRead, seen: Position): void {
     const { replicas, now } = this.#services;
     const freshness = freshnessAt(position(seen + 1));
@@ -170,7 +177,7 @@ export class ChangeReads {
   }
 }
 
-/** The highest position up to the given one that no restore has lost. `restorations` is sorted oldest first. */
+/** Returns the highest position, at most `after`, that no restore has lost. `restorations` is sorted oldest first. */
 function lastSurvivingPosition(restorations: readonly Restoration[], after: number): number {
   return restorations.reduceRight((at, one) => (isLostPosition([one], at) ? one.backupPosition : at), after);
 }

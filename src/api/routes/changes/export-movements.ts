@@ -1,4 +1,4 @@
-/** The export of all movements of stock. */
+/** Exports all stock movements as CSV or JSON Lines. */
 
 import type { JournalChange } from "../../../app/schema.ts";
 import { schema } from "../../../app/schema.ts";
@@ -19,8 +19,8 @@ const movementFields = [
 ] as const;
 
 /**
- * One row for each item whose stock a change has moved, or of which units were returned. An item's stock is what it
- * had when the market was created, plus its quantities here.
+ * Yields one row for each item whose stock a change moved, or of which a change returned units. An item's current stock
+ * equals its stock at the market's creation plus the `quantity` of all its rows.
  */
 export async function* exportMovements(
   ...[reads, , { format, ...period }]: Parameters<ExportTable<Period>>
@@ -78,12 +78,15 @@ function movementsOf(row: ChangeRow<JournalChange>) {
   });
 }
 
-/** Returned units that are written off move no stock, and yet a shop's books need them with their date. */
+/**
+ * Lists a change's stock movements, with the units returned. A return that is written off changes no stock, but is
+ * listed anyway, because a shop's accounts need it with its date.
+ */
 function movedUnits(change: JournalChange): readonly (StockMovement & { readonly returned: number })[] {
   if (change.kind !== "units-returned")
     return schema.movements(change).map((movement) => ({ ...movement, returned: 0 }));
   return change.lines.flatMap((line) => {
-    // The first movement belongs to the line's own item.
+    // The first movement is that of the returned item itself, so only it reports the returned quantity.
     const [first = { id: line.id, quantity: 0, held: 0 }, ...others] = returnedMovements(
       line,
       change.restocked,

@@ -1,4 +1,4 @@
-/** `GET /orders/<number>/history`: the changes of the feed that concern one order. */
+/** `GET /orders/<number>/history`: lists the entries of the change feed that concern one order. */
 import { unitsWrittenOff } from "../../../features/orders/write-off.ts";
 import { DecodeError } from "../../../lib/bytes.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
@@ -51,10 +51,14 @@ export function readOrderHistory({ context, http, parameter: order }: Call<Order
   );
 }
 
-/** Undefined if the rows are damaged, which counts as no answer. */
+/**
+ * Renders an order's changes in one page as JSON. Returns undefined if the rows are damaged, which is treated like a
+ * timeout.
+ */
 function renderPage(renderer: Renderer, order: OrderNumber, rows: Uint8Array): readonly string[] | undefined {
   try {
-    // An exchange returns units of one order and places another.
+    // An exchange returns units of one order and places another. The return must appear only in the first order's
+    // history.
     return [...renderChanges(renderer, rows)].flatMap(({ change, json }) =>
       historyKinds.has(change.kind) && (change.kind !== "units-returned" || change.order === order)
         ? json

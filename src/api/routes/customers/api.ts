@@ -1,6 +1,7 @@
 /**
- * `POST /customers/forget`: erases a customer. Each request searches a part of what has happened, erases what it finds,
- * and says where to continue. The last one finds nothing.
+ * `POST /customers/forget`: erases a customer's personal data. Each request searches one part of the market's history,
+ * erases what it finds there, and returns a cursor for the next request. The erasure is complete when a request finds
+ * nothing.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -38,13 +39,13 @@ interface Request {
 
 interface CustomerRecords {
   readonly orders: ReadonlySet<OrderNumber>;
-  /** The found orders that still have units to ship. */
+  /** Those of `orders` that still have units to ship. */
   readonly unshipped: readonly OrderNumber[];
-  /** Positions of the other changes that name the customer. */
+  /** The positions of the changes that name the customer, other than placed and cancelled orders. */
   readonly changes: ReadonlySet<Position>;
-  /** Where the search continues; undefined: it is complete. */
+  /** The position after which the next request continues the search. Undefined if the search is complete. */
   readonly next: number | undefined;
-  /** The position of the state that was searched. */
+  /** The market's position at the time of the search. */
   readonly position: Position;
 }
 
@@ -104,7 +105,7 @@ async function forget(
   { customer, after }: Request,
 ): Promise<void> {
   const comparesKeys = hasRules(context.replicas.rules, customerKeysSince);
-  // Under older rules the market erases only the exact text.
+  // Older rules versions erase only records whose customer matches exactly, not other spellings of the same customer.
   const isErased = (row: PersonalRow): boolean => comparesKeys || row.customer === customer;
   const found = await search(context, { customer, after }, isErased).catch((error: unknown) => {
     if (error instanceof TableUnavailable) return undefined;
@@ -113,7 +114,7 @@ async function forget(
   if (found === undefined) return respondProblem(http, readTimedOut);
   const { orders, unshipped, changes, next } = found;
   let { position } = found;
-  // A table may name the customer although no change does, so the first request always erases.
+  // A table may name the customer even if no change in the feed does, so the first request always submits an erasure.
   if (orders.size + changes.size > 0 || after === 0) {
     const by = actorOf(context, http);
     const command = { customer, orders: [...orders], changes: [...changes], ...(by && { by }) };
@@ -169,7 +170,7 @@ async function search(
     }
   }
   const unshipped = await unshippedAmong(reads, customer, shipping);
-  // A change that happens during the erasure may still name the customer.
+  // Changes made during the erasure may still name the customer, so ask for one more request if anything was found.
   const { position } = reads;
   return {
     orders,

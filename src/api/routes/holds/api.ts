@@ -1,4 +1,7 @@
-/** Holds over HTTP. The id is the hold's secret: whoever has it may see, extend, release and confirm the hold. */
+/**
+ * The HTTP routes for holds. A hold's id is also its secret: whoever knows the id may see, extend, release and confirm
+ * it.
+ */
 
 import { renderHold } from "../../../features/holds/replies.ts";
 import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
@@ -62,7 +65,8 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
           respondProblem(http, explainRefusal(context, { reason: "hold-not-found" }), headers);
         else respondData(http, renderHold(found, context.renderer.for(audienceOf(http.caller))), headers);
       };
-      // Only the shop may trigger a search of the journal on disk.
+      // Only the shop's own callers may make a replica search its on-disk journal for a hold that is no longer in
+      // memory.
       const isSearched =
         row === undefined &&
         hasRules(context.replicas.rules, salesSince) &&
@@ -225,7 +229,7 @@ const routes: readonly Route<Limits>[] = [
       const { ifExpired, version, adjustments = [], metadata, ...others } = call.body;
       const refused = adjustments.length > 0 ? call.http.caller.lacks(allowOperators("checkout")) : undefined;
       if (refused !== undefined) return reject(call.http, refused);
-      // A request without a version means version 1 of the hold. Older rules understand that form too.
+      // Omit version 1, which is the default, so that older rules versions can still decode the command.
       const request = {
         hold: call.parameter,
         ...others,
@@ -277,7 +281,7 @@ export const api = featureApi({
       meaning: "The hold has another `version`, `totalMinor` or `grandTotalMinor` than the request expects.",
       facts: { version: integer, totalMinor: integer, grandTotalMinor: optional(integer) },
       message: ({ version, totalMinor, grandTotalMinor }) =>
-        `This hold has version ${version} and totalMinor ${totalMinor}${grandTotalMinor === undefined ? "" : `, which is ${grandTotalMinor} with the given adjustments`}. The request expects another, or lacks version although the lines were changed. Nothing was ordered or changed. A payment that was settled with ifExpired keeps this answer: refund it. Otherwise look at the hold, and name its version only if it is what was agreed and paid.`,
+        `This hold has version ${version} and totalMinor ${totalMinor}${grandTotalMinor === undefined ? "" : `, which is ${grandTotalMinor} with the given adjustments`}. The request has a different version or total, or omits version although the hold's lines were changed. Nothing was ordered or changed. If this was a payment sent with ifExpired, the refusal is final, so refund the payment. Otherwise read the hold, and send its version only if its contents are what the buyer agreed to and paid for.`,
     },
     "hold-too-long": {
       status: 409,
@@ -309,7 +313,7 @@ export const api = featureApi({
     "too-many-holds": {
       status: 409,
       meaning: "The market's active holds have reached their limit of 100,000 parts (docs/stock.md#limits).",
-      message: "There are too many holds at present. Try again later, or order without a hold.",
+      message: "The market has reached its limit on active holds. Try again later, or order without a hold.",
     },
   },
   changes: {

@@ -7,8 +7,8 @@ import { addKey, buyerOf, localTokenHeaders, setAccess } from "../access/access.
 const priced = ({ lines }: { lines: Record<string, unknown>[] }): string[] =>
   lines.map(({ name, quantity, priceMinor }) => `${quantity} ${name} at ${priceMinor}`);
 
-describe("a basket", { concurrency: true }, () => {
-  test("keeps the prices of its remaining lines when edited, and is unchanged by a refused edit", async (t) => {
+describe("holds with several lines (baskets)", { concurrency: true }, () => {
+  test("editing a hold keeps the original prices of the units that stay, and a refused edit changes nothing", async (t) => {
     const { ok, refused, add, quantities } = await shopFor(t);
     await add("Tea", { quantity: 5 });
     const { id } = await ok("POST /holds", { name: "Tea", quantity: 2 });
@@ -38,7 +38,7 @@ describe("a basket", { concurrency: true }, () => {
     assert.deepEqual(await quantities("Tea"), [4]);
   });
 
-  test("does not count its own units as held by others in an out-of-stock error", async (t) => {
+  test("when enlarging a hold fails for lack of stock, the error's `held` counts only other holds' units", async (t) => {
     const { ok, refused, add } = await shopFor(t);
     await add("Tea", { quantity: 3 });
     await ok("POST /holds", { name: "Tea", quantity: 1 });
@@ -46,7 +46,7 @@ describe("a basket", { concurrency: true }, () => {
     assert.equal((await refused("insufficient-stock", `PATCH /holds/${id}`, linesOf({ Tea: 3 }))).held, 1);
   });
 
-  test("can swap a variant even if the shared stock is sold out and the customer is at the limit", async (t) => {
+  test("a hold can swap one variant for another even if their shared stock is sold out and the customer is at the purchase limit", async (t) => {
     const { ok, refused, add } = await shopFor(t);
     await add("Hall", { quantity: 1 });
     for (const name of ["Adult", "Child"]) await add(name, { product: "Ticket", uses: [{ name: "Hall" }] });
@@ -59,7 +59,7 @@ describe("a basket", { concurrency: true }, () => {
     await ok("POST /orders", { ...linesOf({ Adult: 1 }), customer: "ann" });
   });
 
-  test("cannot grow beyond a limit that was set after it was created", async (t) => {
+  test("a hold cannot grow beyond a purchase limit that was set after the hold was created", async (t) => {
     const { ok, refused } = await shopFor(t);
     const { id } = await ok("POST /holds", { ...linesOf({ FishCo: 1 }), customer: "ann" });
     await ok("PATCH /stocks/FishCo", { maxPerCustomer: 3 });
@@ -73,7 +73,7 @@ describe("a basket", { concurrency: true }, () => {
     );
   });
 
-  test("that must not be split takes additional units only from its current location", async (t) => {
+  test("a hold made with `split: false` takes additional units only from the location that it already uses", async (t) => {
     const { ok, refused } = await shopFor(t);
     await ok("POST /locations", { name: "north" });
     await ok("PATCH /stocks/FishCo", { delta: 2, location: "north" });
@@ -88,7 +88,7 @@ describe("a basket", { concurrency: true }, () => {
     ]);
   });
 
-  test("is confirmed only if it matches what was paid for, and its order in the feed refers to it", async (t) => {
+  test("confirming an edited hold is refused unless the request has the hold's current version and no wrong total", async (t) => {
     const { ok, refused, world } = await shopFor(t);
     const { id, totalMinor } = await ok("POST /holds", linesOf({ FishCo: 1 }));
     await refused("hold-changed", `POST /holds/${id}/confirm`, { totalMinor: totalMinor - 1 });
@@ -101,7 +101,7 @@ describe("a basket", { concurrency: true }, () => {
     assert.equal(changes.find(({ kind }: { kind: string }) => kind === "order-placed").order.hold, id);
   });
 
-  test("can be listed and released in bulk, by customer or by item", async (t) => {
+  test("holds can be listed by customer or by item, and all of a customer's holds can be released at once", async (t) => {
     const { ok, send, refused } = await shopFor(t);
     const ids: string[] = [];
     for (const [customer, id] of [
@@ -134,7 +134,7 @@ describe("a basket", { concurrency: true }, () => {
     [1_800, 1_800],
     [0, 900],
   ] as const)
-    test(`holds the units that a buyer adds for ${secondsLeft} seconds at most, if secondsPerItem is ${secondsPerItem}`, async (t) => {
+    test(`units that a buyer adds to a hold are held for at most ${secondsLeft} seconds if secondsPerItem is ${secondsPerItem}`, async (t) => {
       const { ok, refused, world } = await shopFor(t, {
         config: { access: "shop", run: 1 },
         longestHold: 14 * 86_400,
@@ -162,7 +162,7 @@ describe("a basket", { concurrency: true }, () => {
       await refused("hold-cannot-grow", offer, linesOf({ Rare: 1, Socks: 3 }), ann);
     });
 
-  test("that the shop has extended cannot be enlarged by an anonymous caller", async (t) => {
+  test("an anonymous caller cannot add units to a hold that the shop has extended beyond 15 minutes", async (t) => {
     const { ok, refused } = await shopFor(t, { token: "the-shop-s-token" });
     const change = `PATCH /holds/${(await ok("POST /holds", { ...linesOf({ FishCo: 1 }), expiresIn: 900 })).id}`;
     await ok(change, linesOf({ FishCo: 2 }));
@@ -170,7 +170,7 @@ describe("a basket", { concurrency: true }, () => {
     await refused("hold-cannot-grow", change, linesOf({ FishCo: 3 }));
   });
 
-  test("is accessible to no other buyer, and stays within its buyer's limits", async (t) => {
+  test("a buyer cannot edit or list another buyer's hold, and cannot enlarge their own beyond the limit on held units", async (t) => {
     const { ok, refused, world } = await shopFor(t, { config: { access: "shop", run: 1 } });
     const key = await addKey(world, "web", "checkout");
     const [ann, bob] = [await buyerOf(key, "ann"), await buyerOf(key, "bob")];

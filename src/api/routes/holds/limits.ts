@@ -9,7 +9,9 @@ import { malformed, type Problem } from "../../http/request/problem.ts";
 import type { AnyCall } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 
-/** The longest hold, including extensions, for buyers, and for strangers if the market has a token. */
+/**
+ * The longest hold in seconds, including extensions, for buyers. It also applies to strangers if BAZAAR_TOKEN is set.
+ */
 export const secondsWithoutToken = 900;
 
 /** The operator's limits on holds. */
@@ -29,7 +31,10 @@ const holdLongerThanADay = malformed(
   `expiresIn must be an integer from 1 to ${ticksByDefault.toLocaleString("en-US")}; the operator can allow up to 14 days with --longest-hold`,
 );
 
-/** The longest hold that this client may have, in seconds. A wrong token is an error, and is not treated as a missing token. */
+/**
+ * Returns the longest duration in seconds for which this caller may hold units. A wrong token gets an error, instead of
+ * being treated as a missing token.
+ */
 export function longestHold({ context, http }: AnyCall, limits: Limits, requested = 0): number | Problem {
   if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return holdLongerThanADay;
   const knowsLong = requested > ticksByDefault || hasRules(context.replicas.rules, salesSince);
@@ -39,7 +44,10 @@ export function longestHold({ context, http }: AnyCall, limits: Limits, requeste
   return refused.reason === "invalid-token" ? refused : Math.min(ticksMax, secondsWithoutToken);
 }
 
-/** How long this client may hold units that it adds to a hold. The shop has no such limit. */
+/**
+ * Returns the longest time for which this caller may hold units that it adds to an existing hold. The shop itself has
+ * no such limit.
+ */
 export function addedUnitsLimit({ context, http }: AnyCall): { readonly ticksMax?: number } {
   const isLimited =
     hasRules(context.replicas.rules, integritySince) &&

@@ -1,4 +1,7 @@
-/** How the outcomes of late payments are shown. The route is that of holds: `POST /holds/:id/confirm` with `ifExpired`. */
+/**
+ * Defines the replies, errors and feed changes for late payments. Payments have no route of their own: they use `POST
+ * /holds/:id/confirm` with `ifExpired`.
+ */
 import { refusedPaymentsMax } from "../../../features/holds/payment-outcomes.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { describe } from "../../http/schemas/reader.ts";
@@ -22,7 +25,7 @@ export const api = featureApi({
       isFinal: true,
       facts: { cause },
       message: (refusal) =>
-        `This payment could not buy the hold's units (${refusal.cause}). It will never become an order: refund the payment.`,
+        `No order could be created for this payment (${refusal.cause}). This is final, so refund the payment.`,
     },
     "shipped-before-restore": {
       status: 409,

@@ -12,7 +12,7 @@ async function withHold(t: TestContext, options?: WorldOptions) {
     [`POST /holds/${id}/confirm`, { ifExpired: "retake", reference: "pay-1", ...more }, headers] as const;
   const kinds = async (): Promise<string[]> =>
     (await shop.ok("GET /changes?after=0")).map(({ kind }: { kind: string }) => kind);
-  /** Makes the market forget the hold, by ending another. */
+  /** Evicts the hold from the market's memory: only one ended hold is kept, and another hold is ended after it. */
   const forget = async (): Promise<void> => {
     shop.world.market.overrideRules({ endedHoldLinesMax: 1 });
     await shop.ok(`DELETE /holds/${(await shop.ok("POST /holds", { name: "FishCo", quantity: 1 })).id}`);
@@ -21,8 +21,8 @@ async function withHold(t: TestContext, options?: WorldOptions) {
   return { ...shop, id, pay, kinds, forget };
 }
 
-describe("a payment", { concurrency: true }, () => {
-  test("that arrives in time creates one order, however often it is repeated and under any idempotency key", async (t) => {
+describe("settling a payment for a hold", { concurrency: true }, () => {
+  test("a payment for an active hold creates one order, however often it is repeated and with any idempotency key", async (t) => {
     const { ok, pay, id } = await withHold(t);
     const key = { "idempotency-key": "second" };
     const [first, ...others] = await Promise.all([ok(...pay()), ok(...pay()), ok(...pay({}, key))]);
@@ -31,7 +31,7 @@ describe("a payment", { concurrency: true }, () => {
     assert.deepEqual([(await ok("GET /orders")).length, (await ok(`GET /holds/${id}`)).settled], [1, true]);
   });
 
-  test("that arrives after its hold expired takes the units again at the held price", async (t) => {
+  test("a payment that arrives after its hold expired buys the units again, at the held price", async (t) => {
     const { ok, pay, id, kinds, quantities, world } = await withHold(t);
     world.market.tick(2);
     await ok("PATCH /stocks/Rare", { priceMinor: 900 });
@@ -41,7 +41,7 @@ describe("a payment", { concurrency: true }, () => {
     assert.deepEqual([(await ok(`GET /holds/${id}`)).order, (await ok(...pay())).number], [number, number]);
   });
 
-  test("that finds no stock is refused permanently and recorded once, even if stock returns", async (t) => {
+  test("a late payment that finds no stock gets refund-due, and gets the same answer even after stock returns", async (t) => {
     const { ok, refused, pay, id, kinds, forget } = await withHold(t);
     await ok(`DELETE /holds/${id}`);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 1 });
@@ -55,7 +55,7 @@ describe("a payment", { concurrency: true }, () => {
     assert.deepEqual([status, refundDue, reference], ["released", true, "pay-1"]);
   });
 
-  test("that is late bypasses neither a purchase limit nor the waiting list", async (t) => {
+  test("a late payment cannot bypass a purchase limit or the waiting list", async (t) => {
     const limited = await withHold(t);
     limited.world.market.tick(2);
     await limited.ok("PATCH /stocks/Rare", { maxPerCustomer: 1, delta: 1 });
@@ -70,7 +70,7 @@ describe("a payment", { concurrency: true }, () => {
     await refused("refund-due", ...pay());
   });
 
-  test("creates one order even if its hold survives only in the journal", async (t) => {
+  test("a late payment creates exactly one order even if its hold has been evicted from memory to the journal", async (t) => {
     const { ok, refused, pay, forget, world } = await withHold(t);
     await ok("PATCH /stocks/Rare", { delta: 5 });
     world.market.tick(2);
@@ -82,7 +82,7 @@ describe("a payment", { concurrency: true }, () => {
     await refused("hold-not-found", `POST /holds/${"0".repeat(32)}/confirm`, { ifExpired: "retake" });
   });
 
-  test("for different lines or a different amount never gets the order, before or after the correct payment", async (t) => {
+  test("a payment for an outdated version of a hold or for a wrong amount is refused, even after the correct payment succeeded", async (t) => {
     const { ok, refused, pay, id } = await withHold(t);
     await ok(`PATCH /holds/${id}`, linesOf({ FishCo: 1 }));
     await refused("hold-changed", ...pay());
@@ -91,7 +91,7 @@ describe("a payment", { concurrency: true }, () => {
     await refused("hold-changed", ...pay({ version: 2, totalMinor: 1 }));
   });
 
-  test("that is repeated returns the order's current state, under any idempotency key", async (t) => {
+  test("repeating a payment returns its order's current state, including later returns and a cancellation", async (t) => {
     const { ok } = await shopFor(t);
     const { id } = await ok("POST /holds", { name: "FishCo", quantity: 2 });
     const pay = (key: string) =>
@@ -112,7 +112,7 @@ describe("a payment", { concurrency: true }, () => {
       });
   });
 
-  test("keeps its outcome when repeated with other values or after its hold is forgotten or erased, without a second refund", async (t) => {
+  test("each payment keeps its first outcome when repeated, and causes at most one refund, even after its hold is evicted or its customer erased", async (t) => {
     const { ok, refused, pay, id, forget } = await withHold(t);
     await refused("hold-changed", ...pay({ totalMinor: 99 }));
     await refused("hold-changed", ...pay({ totalMinor: 100 }));
@@ -139,13 +139,13 @@ describe("a payment", { concurrency: true }, () => {
     assert.deepEqual(await refunds(), [":hold-changed", ":hold-changed", ":paid-twice"]);
   });
 
-  test("is not refunded for a wrong amount if a plain confirmation has already created its order", async (t) => {
+  test("a payment with a wrong amount is not refunded if a plain confirmation with the same reference already created the order", async (t) => {
     const { ok, pay, id } = await withHold(t);
     const order = await ok(`POST /holds/${id}/confirm`, { reference: "pay-1" });
     assert.deepEqual(await ok(...pay({ totalMinor: 1 })), order);
   });
 
-  test("gets no refund instruction if the hold cannot record it, and the correct payment still succeeds", async (t) => {
+  test("after 16 refused payments for one hold, the next wrong one gets too-many-payments, but the correct one still succeeds", async (t) => {
     const { ok, refused, pay } = await withHold(t);
     for (let i = 0; i <= 16; i++)
       await refused(
@@ -156,7 +156,7 @@ describe("a payment", { concurrency: true }, () => {
   });
 
   for (const [rules, contents, queue] of [[8], [9, "contents-changed", "not-admitted"]] as const)
-    test(`that is late ${contents ? "gets no" : "gets"} new contents or units of a newer sale under rules ${rules}`, async (t) => {
+    test(`under rules version ${rules}, a late payment ${contents ? "gets no" : "gets"} units of a bundle whose contents changed, or of an item whose sale began later`, async (t) => {
       const { ok, send, add, pay, world } = await withHold(t, { rules });
       await add("Box", { uses: [{ name: "FishCo" }] });
       const box = await ok("POST /holds", { name: "Box", quantity: 1, expiresIn: 1 });
@@ -173,7 +173,7 @@ describe("a payment", { concurrency: true }, () => {
       );
     });
 
-  test("that is late needs no ticket if its hold was made during the sale", async (t) => {
+  test("a late payment needs no waiting-room ticket if its hold was made during the sale", async (t) => {
     const { ok } = await shopFor(t);
     await ok("POST /sales", { name: "drop", items: ["FishCo"] });
     const { id } = await ok("POST /holds", { name: "FishCo", quantity: 1 }, localTokenHeaders);
@@ -181,7 +181,7 @@ describe("a payment", { concurrency: true }, () => {
     await ok(`POST /holds/${id}/confirm`, { ifExpired: "retake" });
   });
 
-  test("by bank transfer gets a hold of 14 days only if the operator allows it", async (t) => {
+  test("a hold of 14 days, as for a bank transfer, is accepted only if the operator has set --longest-hold", async (t) => {
     const long = { name: "FishCo", quantity: 1, expiresIn: 14 * 86_400 };
     assert.match(
       (await (await shopFor(t)).refused("malformed", "POST /holds", long)).message,

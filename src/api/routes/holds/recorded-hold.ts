@@ -1,4 +1,6 @@
-/** Finds a hold that the market has forgotten. The journal has every hold as it ended. */
+/**
+ * Finds an ended hold that is no longer in the market's memory. The on-disk journal records each hold's final state.
+ */
 
 import { readChangeRow } from "../../../app/schema.ts";
 import type { HoldRow } from "../../../features/holds/tables.ts";
@@ -12,15 +14,18 @@ import { type HttpContext, readDeadlineMs } from "../../http/request/http-contex
 export interface Search {
   /** The journal was searched up to this position. */
   readonly searched: number;
-  /** The position of the hold's newest row, or 0. */
+  /** The position of the newest journal row about the hold, or 0 if none was found. */
   readonly recorded: number;
   readonly hold: HoldRow | undefined;
 }
 
-/** A hold has few rows: its end, and the outcomes of its payments. */
+/** A small page is enough: the journal has only a row for a hold's end, and one for the outcome of each payment. */
 const rowsPerPage = 10;
 
-/** Searches at least up to `through`. Calls `then` exactly once; with `undefined` if no replica answers. */
+/**
+ * Searches the journal for the hold whose id is `key`, at least up to position `through`. Calls `then` exactly once,
+ * with `undefined` if no replica answers.
+ */
 export function findRecordedHold(
   services: Pick<ReadServices, "replicas">,
   http: HttpContext,

@@ -1,6 +1,6 @@
 /**
- * Completes the repeated answer about a hold. A remembered answer has no customer, reference or metadata, so that erasing a
- * customer need not find it. The hold itself has them, unless they were erased.
+ * Adds the customer, reference and metadata to the stored reply of a repeated hold request. Stored replies omit these,
+ * so that erasing a customer need not search them. They are read from the hold itself, unless they were erased.
  */
 
 import { readChangeRow, schema } from "../../../app/schema.ts";
@@ -14,7 +14,10 @@ import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 
-/** `freshness` must include the repeated request. Calls `then` exactly once; with `undefined` if no replica answers. */
+/**
+ * Reads the hold's personal data from a replica, and adds it to `reply`. `freshness` must require a state that includes
+ * the repeated request. Calls `then` exactly once, with `undefined` if no replica answers.
+ */
 export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
   reply: Reply,
   { replicas, now }: ChangeContext,
@@ -33,7 +36,8 @@ export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
     if (found.kind !== "rows") return complete(undefined);
     const remembered = tryReadRows(found.rows, holdRow)?.[0];
     if (remembered !== undefined) return complete(remembered);
-    // Answers are kept longer than ended holds. The journal has the hold as it was made, or the entry that it was offered for.
+    // Stored replies outlive ended holds, so fall back to the journal. It has the hold as it was created, or the
+    // waiting-list entry for which the hold was offered.
     const query = { kind: "changes", after: answered.position - 1, limit: 1, withinMs } as const;
     return replicas.askList(query, freshness, deadlineMs, (page) => {
       const [made] =

@@ -1,4 +1,4 @@
-/** How holds appear in paths, bodies and replies. */
+/** The schemas of holds in URL paths, request bodies and replies. */
 
 import { holdRequestLimits } from "../../../features/holds/requests.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
@@ -80,7 +80,9 @@ export const holdChange = publishAs(
       if (body.lines === undefined) {
         if (seconds === undefined) return missingField("expiresIn", expiresIn);
         const extra = (["version", "ticket"] as const).find((name) => body[name] !== undefined);
-        return extra === undefined ? { seconds } : invalid(`${extra} goes with lines; leave it out`);
+        return extra === undefined
+          ? { seconds }
+          : invalid(`${extra} can only be sent together with lines; leave it out`);
       }
       if (seconds !== undefined)
         return invalid("a change can have either lines or expiresIn, not both; send two requests");
@@ -147,9 +149,9 @@ export const bulkRelease = annotate(
     }),
     (body) => {
       if (body.restock === false && body.ids === undefined)
-        return invalid("restock: false writes off all units of the holds, so name them by their ids");
+        return invalid("restock: false requires ids, because it writes off all units of the selected holds");
       return (body.customer ?? body.name ?? body.ids) === undefined
-        ? invalid("say which holds: give customer, name or ids")
+        ? invalid("the request does not say which holds to release; give customer, name or ids")
         : body;
     },
   ),

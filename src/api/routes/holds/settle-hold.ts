@@ -1,4 +1,7 @@
-/** Submits the settlement of a payment. If the market has forgotten the hold, it first finds the hold in the journal. */
+/**
+ * Submits the command that settles a payment for a hold. If the hold is no longer in the market's memory, the front-end
+ * first looks it up in the on-disk journal.
+ */
 
 import type { Settlement } from "../../../features/holds/payments.ts";
 import { holdRow } from "../../../features/holds/tables.ts";

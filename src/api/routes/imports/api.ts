@@ -1,4 +1,4 @@
-/** Imports over HTTP. */
+/** The HTTP route that imports items from a spreadsheet or a shop system's export. */
 
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";

@@ -15,7 +15,7 @@ import { importLimits } from "./limits.ts";
 import type { FindItems } from "./source-lookup.ts";
 import { spellingIndex } from "./spelling-index.ts";
 
-test("a title matches a different spelling, but not a different number, size or word", () => {
+test("the spelling index matches titles that differ by a typo, but not those with a different number, size or word", () => {
   const others = [..."bcdfghjklm"].flatMap((letter) => [
     `${letter.repeat(5)} kettle`,
     `Steel ${letter.repeat(5)}`,
@@ -36,7 +36,7 @@ test("a title matches a different spelling, but not a different number, size or 
     assert.equal(find(title), undefined, title);
 });
 
-test("the import asks about a new row if the file omits an item that is spelt almost the same", async (t) => {
+test("with `similar=ask`, an import is refused if a new row is spelt almost like an existing item that the file omits", async (t) => {
   const world = await worldFor(t, askSimilarOptions);
   const headings = "name,color,sku,price,quantity,retired\n";
   const others = Array.from({ length: 260 }, (_, i) => `Pin ${i},,,1,1\n`).join("");
@@ -60,7 +60,7 @@ test("the import asks about a new row if the file omits an item that is spelt al
   assert.match(await refusal(world, `${headings}Kettl,,,9,5`, "?similar=same"), /"Kettel" or "Kettle"/);
 });
 
-test("unless questions are turned on, a similar row is added with a warning that names the option", async (t) => {
+test("by default, a row whose name resembles an existing item's is added, with a warning that mentions --similar", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, "name,price\nShirt,9\nBlue LP,9");
   for (const name of ["Skirt", "Ｂｌｕｅ ＬＰ", "Blue LP."]) {
@@ -71,7 +71,7 @@ test("unless questions are turned on, a similar row is added with a warning that
   }
 });
 
-test("a trailing period or full-width letters in one row do not split a product", async (t) => {
+test("an import notices when one row spells its product with a trailing period or full-width letters, and can merge the spellings", async (t) => {
   const world = await worldFor(t, askSimilarOptions);
   for (const stray of ["Vest.", "Ｖｅｓｔ"]) {
     const file = `name,size,price\n${stray},S,9\nVest,XL,12`;
@@ -88,7 +88,7 @@ test("a trailing period or full-width letters in one row do not split a product"
     await importSuccessfully(world, "name,price\nCap,1\nCap.,2", query);
 });
 
-test("the import never silently compares only some titles of a large market or file", async () => {
+test("when there are too many titles to compare for typos, the import warns or refuses instead of skipping some silently", async () => {
   const many = importLimits.titlesCompared + 1;
   const check = async (similar: "ask" | "warn", rows: number, items: number): Promise<string> => {
     const titles = new CorrectedTitles(false, similar);
@@ -104,7 +104,7 @@ test("the import never silently compares only some titles of a large market or f
   assert.equal(await check("ask", many, 0), "[]");
 });
 
-test("a new size under a corrected title joins the existing product", async (t) => {
+test("with `similar=same`, a new size whose product title has a corrected typo joins the existing product", async (t) => {
   const world = await worldFor(t, askSimilarOptions);
   await importSuccessfully(world, "name,size,price\nCalender,S,5\nCalender,M,6");
   const file = "name,size,price\nCalendar,XL,9\nCalendar,M,6";
@@ -115,7 +115,7 @@ test("a new size under a corrected title joins the existing product", async (t) 
   assert.equal((await allItems(world)).at(-1)?.product, "Calender");
 });
 
-test("new goods with similar titles are added without a question", async (t) => {
+test('different goods with similar titles, such as "Part VII" and "Part VIII", are imported without being refused as typos', async (t) => {
   const world = await worldFor(t, askSimilarOptions);
   const file = (...rows: readonly string[]) => `name,size,price\n${rows.map((row) => `${row},9`).join("\n")}`;
   await importSuccessfully(
@@ -129,7 +129,7 @@ test("new goods with similar titles are added without a question", async (t) => 
   );
 });
 
-test("a reworded listing of Etsy is recognised by its description and price", async (t) => {
+test("an Etsy listing with a reworded title is recognised as an existing item by its description and price", async (t) => {
   const world = await worldFor(t, askSimilarOptions);
   const file = (title: string) =>
     `TITLE,DESCRIPTION,PRICE,CURRENCY_CODE,MATERIALS,IMAGE1\n${title},Thrown by hand,9`;
@@ -140,7 +140,7 @@ test("a reworded listing of Etsy is recognised by its description and price", as
   assert.equal((await importSuccessfully(world, file("Stoneware cup"))).added, 0);
 });
 
-test("a variant is recognised if its options are reformatted or missing, or its product is respelt", async (t) => {
+test("an import recognises a variant whose options are reformatted, and warns if its options are missing or its product is respelt", async (t) => {
   const world = await worldFor(t, askSimilarOptions);
   await importSuccessfully(world, "product,options,sku,price\nShoe,size=42; color=red,A,9");
   for (const file of [
@@ -152,7 +152,7 @@ test("a variant is recognised if its options are reformatted or missing, or its 
     assert.match(await warningsOf(world, file, "?dryRun=true"), /added beside "Shoe - 42 \/ red"/, file);
 });
 
-test("the import asks before a shop's row duplicates an item whose shop id was never stored", async (t) => {
+test("an import is refused if a row with a shop system's id resembles an existing item that has no such id", async (t) => {
   const world = await worldFor(t, askSimilarOptions);
   await importSuccessfully(world, "name,size,price\nKettel,S,2\nKettel,L,3");
   const file = "Token,Item Name,Variation Name,Price\nA,Kettle,S,2\nB,Kettle,L,3";

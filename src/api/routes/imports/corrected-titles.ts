@@ -1,7 +1,10 @@
 /**
- * A row without a known sku or id cannot find its item once its title is corrected, and adds that item again. So new
- * rows are compared with the items that the file omits. Similar titles may be different goods, so the user decides.
- * Every likeness is a warning, and a likely correction is a question if the user has turned questions on.
+ * Detects imported rows that are probably existing items with a corrected title. A row without a known sku or id is
+ * matched by its title, so after a correction it would add its item a second time. New rows are therefore compared with
+ * the existing items that the file omits.
+ *
+ * Similar titles may still be different goods, so the user decides. Every resemblance causes a warning. With
+ * `similar=ask`, a likely correction refuses the file with a question instead.
  */
 import { setImmediate } from "node:timers/promises";
 import type { SimilarRows } from "../../../features/imports/operation.ts";
@@ -31,25 +34,31 @@ const tooManyTitles: FileProblem = {
   problem: `The file has more than ${titlesCompared} new titles, which are too many to compare with the market's. If you have corrected titles, import those rows first. If all are new, say --similar new.`,
 };
 
-/** The corrected titles and options that one comparison has recognised. The next comparison uses them to match rows to items. */
+/** The corrected titles and options found in one pass over the file. The next pass uses them to match rows to items. */
 export interface Corrections {
   /** Maps the `nameKey` of a title in the file to the title that the market has. */
   readonly titles: Map<string, string>;
-  /** Variants with their corrected options, keyed by line number, because no cell contains their names. */
+  /**
+   * The existing variant that a row was recognised as, with the row's corrected options. Keyed by line number, because
+   * no cell contains a variant's full name.
+   */
   readonly items: Map<number, { readonly item: ItemRow; readonly options: readonly Pair[] | undefined }>;
 }
 
-/** A new row, and an omitted item that it resembles. */
+/** A row that would add an item, and a similar existing item that the file does not mention. */
 interface SimilarPair {
   readonly row: ItemFileRow;
   readonly item: ItemRow;
   readonly degree: "possible" | "likely" | "certain";
   readonly titles?: readonly [inFile: string, inMarket: string];
-  /** Whether the row would be this very variant, and not just one of its product. */
+  /** Whether the row resembles exactly this variant, rather than only the variant's product. */
   readonly isVariant?: boolean;
 }
 
-/** Whether the shop's handles or ids say that row and item differ. Version 0.4 did not store all ids. */
+/**
+ * Whether the shop system's handles or ids show that a row and an existing item are different goods. Bazaar 0.4 did not
+ * store all ids, so the row's former identifiers are checked too.
+ */
 function hasOtherId({ source, usesPool }: ItemFileRow, stored: ItemSource | undefined): boolean {
   if (source === undefined || stored?.system !== source.stored.system) return false;
   return !(
@@ -84,13 +93,13 @@ const variantKey = (product: string, options: readonly Pair[] = []): string =>
     .join("\n");
 
 export class CorrectedTitles {
-  /** The first new row with each name or product. */
+  /** The rows that add items, keyed by item name and by product name. Only the first row with each name is kept. */
   readonly #rows = new Map<string, ItemFileRow>();
-  /** The new rows by their `variantKey`. A row without a product has its name there, and no options. */
+  /** The rows that add items, keyed by `variantKey`. A row without a product is keyed by its name alone. */
   readonly #variants = new Map<string, ItemFileRow>();
-  /** The new rows by their descriptions. `null`: several rows have it. */
+  /** The rows that add items, keyed by description. The value is `null` if several rows share the description. */
   readonly #descriptions = new Map<string, ItemFileRow | null>();
-  /** The `nameKey` of each title that variants share, in the rows that have found their items, and in the market. */
+  /** The product names (as `nameKey`s) in the rows that matched existing items, and those that the market has. */
   readonly #inFile = new Set<string>();
   readonly #inMarket = new Set<string>();
   readonly #spellings = new StraySpellings();
@@ -102,10 +111,10 @@ export class CorrectedTitles {
   #lacksSku = false;
   #hasSkippedRows = false;
   #respelling: ReturnType<typeof spellingIndex> | undefined;
-  /** Filled by `check`. */
+  /** The corrections that `check` has accepted. Empty until it has run. */
   readonly corrections: Corrections = { titles: new Map(), items: new Map() };
 
-  /** `hasNoIds` comes from the shop's file format. */
+  /** `hasNoIds` is true if the file comes from a shop system whose exports have no stable ids. */
   constructor(hasNoIds: boolean, similar: SimilarRows = "warn") {
     this.#hasNoIds = hasNoIds;
     this.#similar = similar;
@@ -135,7 +144,11 @@ export class CorrectedTitles {
     if (!product || options?.length) this.#variants.set(variantKey(product ?? name, options), row);
   }
 
-  /** Returns `undefined` if the items could not be read. Without `findSources`, a shop's rows get only warnings. */
+  /**
+   * Compares the new rows with the items that the file omits, and returns the warnings and problems. Returns
+   * `undefined` if the items could not be read. Without `findSources`, rows that have a shop system's id cause only
+   * warnings.
+   */
   async check(
     isInFile: (id: number) => boolean,
     find: FindItems,
@@ -182,8 +195,9 @@ export class CorrectedTitles {
   }
 
   /**
-   * Decides on one row's similar items, and returns the question for the user. A recognised row also has a question
-   * until the file is compared again.
+   * Decides whether a row is one of the existing items that it resembles, and returns the question for the user, if
+   * any. If the row is accepted as an existing item, this records the correction. Its question then disappears in the
+   * next pass.
    */
   #decide(all: readonly SimilarPair[]): FileProblem | undefined {
     const certain = all.filter(({ degree }) => degree === "certain");
@@ -214,7 +228,7 @@ export class CorrectedTitles {
     return question(variant ?? first);
   }
 
-  /** Keeps only the items that resemble a row, because a market may have too many for the memory. */
+  /** Finds the omitted items that resemble a new row. Only those are kept, because all items may not fit in memory. */
   async #search(pages: ItemPages): Promise<{ likenesses: SimilarPair[]; isComplete: boolean } | undefined> {
     const candidates: ItemRow[] = [];
     const descriptions = new Set<string>();
@@ -234,7 +248,7 @@ export class CorrectedTitles {
         if (this.#likenessesOf(item).length > 0) candidates.push(item);
       }
     }
-    // A likeness also depends on the titles and descriptions of later pages.
+    // Compare the candidates again, because a resemblance also depends on titles and descriptions from later pages.
     const likenesses: SimilarPair[] = [];
     for (const [i, item] of candidates.entries()) {
       if (i % rowsPerComparison === 0) await setImmediate();
@@ -253,7 +267,10 @@ export class CorrectedTitles {
     return found;
   }
 
-  /** `title` is the item's name or product, and `similar` that of a new row. */
+  /**
+   * Rates a resemblance in spelling. `title` is the item's name or product, and `similar` is the new row's name or
+   * product.
+   */
   #bySpelling(item: ItemRow, title: string, similar: string): readonly SimilarPair[] {
     const row = this.#rows.get(similar);
     // Different skus prove that two items differ, but not that their products differ.
@@ -266,7 +283,10 @@ export class CorrectedTitles {
     return [{ row, item, degree: isLikely ? "likely" : "possible", titles: [similar, title], isVariant }];
   }
 
-  /** Finds a reworded title. In a table, new items often copy a description, so there it is only a hint. */
+  /**
+   * Finds the new row that has the item's description and price, and so may be the item with a reworded title. In an
+   * ordinary spreadsheet new items often copy a description, so there the match is only "possible".
+   */
   #byDescription(item: ItemRow): readonly SimilarPair[] {
     const row = item.title && this.#descriptions.get(nameKey(item.title));
     if (
@@ -282,7 +302,9 @@ export class CorrectedTitles {
     ];
   }
 
-  /** Finds the rows that have the item's product and options under another name, or only the name of its product. */
+  /**
+   * Finds the new rows that have this item's product and options but another name, or that are named like its product.
+   */
   #byOptions(item: ItemRow): readonly SimilarPair[] {
     const product = item.links?.product;
     const keys = product ? [variantKey(product.name, product.options), variantKey(product.name)] : [];
@@ -297,7 +319,7 @@ export class CorrectedTitles {
   }
 }
 
-/** A page is `undefined` if it could not be read. */
+/** Pages of the market's items. A page is `undefined` if it could not be read. */
 type ItemPages = AsyncIterable<readonly ItemRow[] | undefined>;
 
 async function* omittedItems(isInFile: (id: number) => boolean, find: FindItems): ItemPages {
@@ -306,7 +328,7 @@ async function* omittedItems(isInFile: (id: number) => boolean, find: FindItems)
     for (; ids.length < rowsPerComparison; id++) if (!isInFile(id)) ids.push(id);
     const page = await find({ ids, names: [], skus: [] });
     if (page?.length !== 0) yield page;
-    // Ids have no gaps.
+    // Item ids have no gaps, so a short page is the last one.
     if (page === undefined || page.length < ids.length) return;
   }
 }

@@ -31,7 +31,10 @@ function headProblem(http: NodeHttpContext): Problem | undefined {
   return Number(header(request, "content-length")) > importLimits.fileBytes ? tooLarge : undefined;
 }
 
-/** Resolves with the file. Answers the request itself, and resolves with `undefined`, if it cannot be used. */
+/**
+ * Reads an uploaded file from the request's body. If the upload is unusable, this sends the error and resolves to
+ * `undefined`.
+ */
 export function receiveFile(http: NodeHttpContext): Promise<Uint8Array | undefined> {
   const { request } = http;
   const { promise, resolve } = Promise.withResolvers<Uint8Array | undefined>();
@@ -47,7 +50,8 @@ export function receiveFile(http: NodeHttpContext): Promise<Uint8Array | undefin
       return;
     }
     bytes = Buffer.alloc(0);
-    // Clients read a refusal only after they have sent the body.
+    // Keep draining the refused upload, up to a limit, because clients read the reply only after sending the whole
+    // body.
     if (length <= importLimits.drainBytes) return;
     respondProblem(http, wrong, ["connection", "close"]);
     request.destroy();
@@ -58,7 +62,7 @@ export function receiveFile(http: NodeHttpContext): Promise<Uint8Array | undefin
     if (wrong !== undefined) respondProblem(http, wrong);
     resolve(wrong === undefined ? bytes.subarray(0, length) : undefined);
   });
-  // `close` is always emitted. It has no effect here if the file has already arrived.
+  // Handles an aborted upload. `close` is also emitted after a complete one, but then the promise is already resolved.
   request.on("close", () => resolve(undefined));
   return promise;
 }

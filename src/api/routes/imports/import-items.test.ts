@@ -94,7 +94,7 @@ const warningsOf = async (file: string, query = ""): Promise<string> =>
     .map(({ line, warning }) => `${line ?? "file"}: ${warning}`)
     .join("\n");
 
-test("an import reads \"Regular price\" and \"Stock On Hand\" rather than similar headings, unless the `column` parameter names others", async () => {
+test('an import reads "Regular price" and "Stock On Hand" rather than similar headings, unless the `column` parameter names others', async () => {
   const file = "SKU,Name,Sale price,Regular price,In stock?,Stock On Hand\nC-1,Cap,16,18,1,40\n";
   const { reply } = await send(file);
   assert.deepEqual(reply.columns, {
@@ -117,7 +117,7 @@ test("an import warns if two headings could both be the quantity column", async 
   );
 });
 
-test("with `setStock`, stock is replaced only from a column that clearly holds unit counts, not from a 0/1 \"In stock\" column", async () => {
+test('with `setStock`, stock is replaced only from a column that clearly holds unit counts, not from a 0/1 "In stock" column', async () => {
   await send("name,sku,price,quantity\nMug,M-1,5,40\n");
   const setStock = "?setStock=true";
   for (const heading of ["In stock?", "Shelf"])

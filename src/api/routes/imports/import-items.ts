@@ -176,7 +176,7 @@ export class ItemImports {
       hasRules(rules, correctionsSince) ? findRelatives : undefined,
     );
     if (!isCompared) return respondProblem(http, readTimedOut);
-    // Return without `await`, so that this plan can be garbage-collected during the next comparison.
+    // Return without `await`, so that this plan can be garbage-collected while the file is compared again.
     if (plan.corrections && earlier.length < importLimits.repeatedComparisons)
       return this.#importFile(http, bytes, options, [...earlier, plan.corrections]);
     const early = plan.hasLinks
@@ -211,7 +211,9 @@ export class ItemImports {
     );
   }
 
-  /** The state at this position includes every change that was acknowledged before. */
+  /**
+   * Asks the leader for a position that includes every change acknowledged so far. Resolves to undefined on timeout.
+   */
   #currentPosition(): Promise<Position | undefined> {
     const { barriers, now } = this.#context;
     return new Promise((resolve) => barriers.getPosition(now() + orderTimes.readDeadlineMs, resolve));
@@ -234,7 +236,10 @@ export class ItemImports {
     });
   }
 
-  /** Reads rows at or after the given position. The market detects it if they change again before the import. */
+  /**
+   * Looks up items, or their sources, in a state at or after position `at`. Resolves to undefined if the read fails.
+   * The market detects it if the rows change again before the import is applied.
+   */
   async #find<Row>(
     kind: "matching" | "item-sources" | "item-relatives",
     keys: Keys,
@@ -261,12 +266,12 @@ export class ItemImports {
     });
     if (found.kind !== "rows") return undefined;
     if (!found.more) return tryReadRows(found.rows, row);
-    // Items at many locations are large, and one reply has no room for all of them.
+    // The result did not fit in one reply, as happens with items at many locations, so split the query.
     return keyCount > 1 ? await inHalves() : undefined;
   }
 }
 
-/** Whether the file caused the problem. Other problems concern the caller, or are temporary. */
+/** Whether a refusal was caused by the file's contents. Other refusals concern the caller, or are temporary. */
 const isAboutFile = ({ status }: Problem): boolean => [404, 409, 422].includes(status);
 
 type Keys = Readonly<Record<string, readonly unknown[]>>;

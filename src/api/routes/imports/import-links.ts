@@ -1,4 +1,7 @@
-/** Checks the products and uses of an import's rows against each other, and finds the items that are used. */
+/**
+ * Checks the links between imported rows: the product that a variant belongs to, and the component items whose stock a
+ * bundle takes (its `uses`). Also finds those component items.
+ */
 
 import type { ItemId } from "../../../lib/units.ts";
 import type { ProductRequest, UsesRequest } from "../../../market/items/item-links.ts";
@@ -9,7 +12,7 @@ import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { NamedUse } from "./link-comparison.ts";
 import { quoted } from "./quoted.ts";
 
-/** An item whose stock other items may use. It has no id yet if the import adds it. */
+/** An item that a bundle may name in its `uses`. It has no id yet if this import adds it. */
 interface UsedItem {
   readonly id?: ItemId;
   readonly name: string;
@@ -19,14 +22,17 @@ interface UsedItem {
 export class ImportLinks {
   /** The market's items that were looked up, keyed by name. `undefined` means that the market has no such item. */
   readonly #stored = new Map<string, UsedItem | undefined>();
-  /** The names that the file gives to items, new or renamed. */
+  /** The items that the file adds or renames, keyed by their new names. */
   readonly #given = new Map<string, UsedItem>();
-  /** The existing items that use others according to the file, and the existing items that are used. */
+  /**
+   * The existing items that the file makes into bundles, and the existing items that it makes into components of
+   * bundles.
+   */
   readonly #users = new Set<ItemId>();
   readonly #used = new Set<ItemId>();
   readonly #products = new Map<string, { variants: number; readonly first: ProductRequest }>();
 
-  /** Returns the names that still have to be looked up in the market. */
+  /** Returns those of these item names that still have to be looked up in the market. */
   unknown(names: readonly string[]): readonly string[] {
     const open = names.filter((name) => !this.#stored.has(nameKey(name)) && !this.#given.has(nameKey(name)));
     return [...new Set(open)];
@@ -44,12 +50,15 @@ export class ImportLinks {
     this.#given.set(nameKey(pool.name), pool);
   }
 
-  /** Whether all of the used items are known by now. */
+  /** Whether every component item in `uses` has been found, in the market or in the rows so far. */
   knows(uses: readonly NamedUse[]): boolean {
     return uses.every(({ name }) => this.#pool(name) !== undefined);
   }
 
-  /** Finds the used items, or says what is wrong. `user`: the id of the item that uses them, absent for a new one. */
+  /**
+   * Finds the items that a bundle's `uses` names, or returns an error message. `user` is the bundle's id, if it already
+   * exists.
+   */
   resolve(uses: readonly NamedUse[], user: ItemId | undefined): UsesRequest | string {
     if (user !== undefined && uses.length > 0) this.#users.add(user);
     const resolved: UsesRequest[number][] = [];
@@ -59,9 +68,9 @@ export class ImportLinks {
         return `The row uses ${quoted(name)}, but neither the market nor the file has such an item. Correct the name, or add a row for it.`;
       const { id } = pool;
       if (pool.hasUses || (id !== undefined && this.#users.has(id)))
-        return `${quoted(pool.name)} cannot be used, because it uses items itself. Use those instead.`;
+        return `${quoted(pool.name)} cannot be used as a component, because it uses other items itself. List those items in the uses column instead.`;
       if (user !== undefined && this.#used.has(user))
-        return "This item cannot use other items, because an earlier row uses it and uses cannot be nested. Let that row use those items directly.";
+        return "This item cannot use other items, because an earlier row makes it a component of a bundle, and bundles cannot be nested. List these items in that row's uses column instead.";
       if (id !== undefined) this.#used.add(id);
       resolved.push({
         item: id === undefined ? { kind: "name", name: pool.name } : { kind: "id", id },
@@ -72,8 +81,9 @@ export class ImportLinks {
   }
 
   /**
-   * Gives a variant the terms of its product's first row, because the market may receive this variant first. Returns a
-   * message on error.
+   * Adds a variant to its product, and copies the product's terms of sale (limits and sale dates) from the product's
+   * first row, because the market may receive this variant before that row. Returns an error message on a conflict, or
+   * on too many variants.
    */
   join(request: ProductRequest): ProductRequest | string {
     const key = foldName(request.name);
@@ -83,7 +93,7 @@ export class ImportLinks {
       return `The product ${quoted(request.name)} has more than ${requestLimits.variantsPerProduct} variants. Split it.`;
     const { terms } = product.first;
     if (request.terms !== undefined && JSON.stringify(request.terms) !== JSON.stringify(terms))
-      return `The product ${quoted(request.name)} has other terms in its first row. Give the terms only in the first row, or identically in all rows.`;
+      return `The product ${quoted(request.name)} has other terms of sale in its first row than in this one. Give the product terms only in the first row, or identically in all rows.`;
     return terms === undefined ? request : { ...request, terms };
   }
 

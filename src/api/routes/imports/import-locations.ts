@@ -1,4 +1,4 @@
-/** The market's locations, and those that an import adds. */
+/** Tracks the stock locations during an import: those that the market has, and those that the file adds. */
 
 import type { LocationDefinition } from "../../../market/definition/definition.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
@@ -33,11 +33,11 @@ export class ImportLocations {
     return `There is no location ${quoted(name)}. Choose one of ${listHeadings(names)}, or add it with POST /locations.`;
   }
 
-  /** Returns the location, or an error message. */
+  /** Finds a location that the file names, or adds it if it is new. Returns an error message if neither is possible. */
   findOrAdd({ name: given, sells = true }: FileLocation): LocationDefinition | string {
     const known = this.find(given);
     if (known?.sells && !sells)
-      return `The location ${quoted(known.name)} sells, but the file says that its units are not for sale. Rename the column.`;
+      return `The location ${quoted(known.name)} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;
     if (known !== undefined) return known;
     const name = comparableText(given);
     const wrong = textProblem(name) ?? newTextProblem(name);

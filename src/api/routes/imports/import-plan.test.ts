@@ -34,7 +34,7 @@ async function plan(text: string, itemsMax = 10): Promise<ImportPlan> {
   return made;
 }
 
-test("edits that give two items the same name or sku are found before anything is sent", async () => {
+test("an import plan reports two rows that would give two items the same name or sku", async () => {
   const cases = [`C,1,${a}\nC,2,${b}`, `A,9,${a}\nB,9,${b}`, `C,1,${a}\nc,2,`];
   for (const rows of cases) {
     const { problems } = await plan(`name,sku,as exported,price\n${rows.replaceAll("\n", ",1\n")},1\n`);
@@ -46,7 +46,7 @@ test("edits that give two items the same name or sku are found before anything i
   }
 });
 
-test("a file is read no further once it adds more items than a market can have", async () => {
+test("planning an import stops reading the file once it adds more items than a market can have", async () => {
   const rows = Array.from({ length: 1_000 }, (_, i) => `N${i},1`);
   const { added, problems } = await plan(`name,price\n${rows.join("\n")}`, 300);
   assert.equal(added, 2 * importLimits.rowsPerComparison);

@@ -55,7 +55,10 @@ interface PlanOptions extends Pick<ComparisonOptions, "setStock" | "market" | "m
   readonly recognized?: Corrections["items"] | undefined;
 }
 
-/** How many rows to compare next. A comparison reads all variants of its products, so the count grows with a large product. */
+/**
+ * Chooses how many rows to compare in the next batch. Each batch reads all variants of the products that it mentions,
+ * so the batch size grows to the number of variants of the largest product.
+ */
 function rowsPerComparison({ byProduct }: Candidates): number {
   let rows: number = importLimits.rowsPerComparison;
   for (const [product, variants] of byProduct) if (product !== "") rows = Math.max(rows, variants.length);
@@ -73,16 +76,16 @@ export class ImportPlan {
   addedWithoutQuantity = 0;
   /** Whether any row has a quantity. */
   hasQuantities = false;
-  /** Whether any row was exported from another market. Edits cannot be detected in such a row. */
+  /** Whether any row was exported from another market. The import cannot tell which cells of such a row were edited. */
   hasForeignRows = false;
-  /** Whether the file has products, uses or locations, which older rules lack. */
+  /** Whether the file has products, bundles (`uses`) or locations, which older rules versions do not support. */
   hasLinks = false;
   problemCount = 0;
   warningCount = 0;
   readonly warnings: FileWarning[] = [];
   readonly changes: ListedChange[] = [];
   readonly problems: FileProblem[] = [];
-  /** The encoded rows of each part of the import. */
+  /** The encoded changes, split into parts that are each submitted as one command. */
   readonly parts: Uint8Array[] = [];
   readonly #writer = new ByteWriter(importLimits.partBytes + 1_024);
   readonly #file: ItemFile;
@@ -91,7 +94,7 @@ export class ImportPlan {
   readonly #locations: ImportLocations;
   #locationsWritten = 0;
   readonly #links = new ImportLinks();
-  /** Rows that use an item which a later row may add. */
+  /** Rows whose changes are written last, such as bundles that use an item which a later row may add. */
   readonly #waiting: PlannedRow[] = [];
   readonly #matcher: SourceMatcher;
   readonly #tableMatcher = new TableMatcher();
@@ -99,9 +102,15 @@ export class ImportPlan {
   #rowsPerComparison: number = importLimits.rowsPerComparison;
   #findSources: FindSources | undefined;
   #findRelatives: FindRelatives | undefined;
-  /** The line number of each item in the file. */
+  /**
+   * The line of the file that mentions each item, keyed by the item's id, new name or new sku. Used to detect
+   * duplicates.
+   */
   readonly #lines = new Map<ItemId | string, number>();
-  /** Questions about items that new rows may split up. They are asked unless the item has a row of its own. */
+  /**
+   * Problems about existing items that new rows may duplicate as variants. Each is reported unless the item has its own
+   * row.
+   */
   readonly #splitItems = new Map<ItemId, FileProblem>();
 
   /** `itemsMax`: the most items that the market can have. */
@@ -122,7 +131,11 @@ export class ImportPlan {
     this.#locations = locations;
   }
 
-  /** Returns false if the market's items could not be read. `findSources` is absent under rules without sources and moves. */
+  /**
+   * Compares every row with the market's items, and fills in this plan. Returns false if the items could not be read.
+   * `findSources` is absent if the rules version is too old to store shop systems' ids and to move stock between
+   * locations.
+   */
   async compare(find: FindItems, findSources?: FindSources, findRelatives?: FindRelatives): Promise<boolean> {
     this.#findSources = findSources;
     this.#findRelatives = findRelatives;
@@ -134,7 +147,7 @@ export class ImportPlan {
     let rows: ItemFileRow[] = [];
     let read = 0;
     for (const row of this.#file.rows()) {
-      // Count invalid rows too when deciding to pause, because a file may contain nothing else.
+      // Invalid rows also count towards yielding to the event loop, because a file may contain nothing else.
       if (++read % importLimits.rowsPerComparison === 0 || row === endOfTurn) await setImmediate();
       if (row === endOfTurn) continue;
       if ("problem" in row) this.#report(row);
@@ -167,7 +180,7 @@ export class ImportPlan {
     return true;
   }
 
-  /** Present if new rows have turned out to be existing items. The file must then be compared again. */
+  /** The title corrections, if some new rows turned out to be existing items. The file must then be compared again. */
   get corrections(): Corrections | undefined {
     const { corrections } = this.#titles;
     return corrections.titles.size + corrections.items.size > 0 ? corrections : undefined;
@@ -175,13 +188,13 @@ export class ImportPlan {
 
   async #checkTitles(find: FindItems): Promise<boolean> {
     const isInFile = (id: number): boolean => this.#lines.has(id as ItemId);
-    // Under older rules an id does not find its item, so there is nothing to ask for.
+    // Older rules versions cannot find an item by a shop system's id, so stored ids are not looked up there.
     const doubts = await this.#titles.check(isInFile, find, this.#findRelatives && this.#findSources);
     if (doubts === undefined) return false;
     for (const doubt of doubts) if ("problem" in doubt) this.#report(doubt);
     const warnings = doubts.filter((doubt) => "warning" in doubt);
     this.warningCount += warnings.length;
-    // A reply lists only the first warnings, and these matter most.
+    // A reply lists only a limited number of warnings, so put those about similar titles first: they matter most.
     this.warnings.unshift(...warnings.slice(0, importLimits.listed));
     return true;
   }
@@ -229,7 +242,10 @@ export class ImportPlan {
     return true;
   }
 
-  /** The row with its locations as the market spells them. */
+  /**
+   * Returns the row with its locations spelt as in the market. Reports a problem and returns undefined if one is
+   * unusable.
+   */
   #located(row: ItemFileRow): ItemFileRow | undefined {
     if (row.stocks === undefined) return row;
     const { addsLocations, columns } = this.#file;
@@ -257,7 +273,7 @@ export class ImportPlan {
       added !== undefined &&
       row.exported?.hadUnitsBesides(quantitiesOf(row).map(({ location }) => location))
     ) {
-      const problem = `The file adds the location ${quoted(added.name)}, and lacks a quantity that was exported, so units may count twice. Locations cannot be renamed: restore the heading, and move units by editing both columns.`;
+      const problem = `The file adds the location ${quoted(added.name)}, and omits the quantity of a location that was exported, so units may count twice. If you renamed a location's heading, restore it: locations cannot be renamed. To move units, edit the columns of both locations.`;
       return void this.#report({ line, problem });
     }
     const { item: recognized, options } = this.#options.recognized?.get(line) ?? {};
@@ -301,11 +317,13 @@ export class ImportPlan {
 
   #mayRepeat(line: number, item: ItemRow): void {
     if (isRetired(item)) return;
-    const problem = `The file may list ${quoted(item.name)} with several skus or options, or with other options than before, so its units may count twice. If a row is about that item, give both the same sku. Otherwise add that item's row to the file, or retire it.`;
+    const problem = `This row may duplicate the existing item ${quoted(item.name)}, so its units may count twice: the file lists that name with several skus or options, or with other options than before. If a row is about that item, give the row and the item the same sku. Otherwise add that item's row to the file, or retire it.`;
     this.#splitItems.set(item.id, { line, problem });
   }
 
-  /** Counts and lists the row. Returns it if there is something to store. */
+  /**
+   * Records a row's outcome in the plan's counts, warnings and problems. Returns the change to write, if there is one.
+   */
   #count(row: ItemFileRow, compared: Comparison, source?: ItemSource): PlannedRow | undefined {
     const { line } = row;
     if (compared.kind === "impossible") return void this.#report({ line, problem: compared.problem });
@@ -341,7 +359,7 @@ export class ImportPlan {
     };
   }
 
-  /** New names and skus must be unique as well, whether an item is added or edited. */
+  /** Returns the earlier line, if any, that concerns the same item or gives an item the same new name or sku. */
   #lineBefore(line: number, change: ItemDifference): number | undefined {
     const keys: (ItemId | string)[] = [];
     if (change.kind !== "added") keys.push(change.item.id);
@@ -381,7 +399,7 @@ export class ImportPlan {
     if (this.#writer.length >= importLimits.partBytes) this.parts.push(this.#writer.finish());
   }
 
-  /** Adds a problem that the market has found. */
+  /** Adds a problem that the market found during a dry run. */
   refuse(problem: string): void {
     this.#report({ problem });
   }

@@ -10,7 +10,10 @@ const importInProgress = problem(
 export class ImportSlot {
   #isTaken = false;
 
-  /** Refuses the request if an import is running. Otherwise `work` answers it, and must not reject. */
+  /**
+   * Runs `work`, or refuses the request if another import is running. `work` must answer the request, and must not
+   * reject.
+   */
   run(http: NodeHttpContext, work: () => Promise<void>): void {
     if (this.#isTaken) return respondProblem(http, importInProgress);
     this.#isTaken = true;

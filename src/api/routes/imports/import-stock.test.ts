@@ -94,7 +94,7 @@ test("importing an edited export applies only the edits, exactly once, even afte
   assert.match(await refusal(world, file, "?location=north"), /each location has its own column/);
 });
 
-test("the \"covers bundles\" column sets whether an item's limits also apply to bundles that contain it, and an older export does not reset it", async (t) => {
+test('the "covers bundles" column sets whether an item\'s limits also apply to bundles that contain it, and an older export does not reset it', async (t) => {
   const world = await worldFor(t);
   const covered = async (): Promise<readonly string[]> =>
     Object.entries(await itemsOf(world)).flatMap(([name, cells]) => (cells["covers bundles"] ? name : []));

@@ -1,7 +1,7 @@
 /**
- * Submits an import: its parts, then the decision, then the commands that carry it out. Until the decision nothing has
- * happened, whatever fails. After it, the leader carries the import out even if this process dies.
- * A dry run takes the same steps up to the decision, so that it meets the same refusals.
+ * Submits an import in three steps: it stages the parts, commits the import, and sends the commands that apply it. If
+ * anything fails before the commit, nothing has changed. After the commit, the leader applies the import even if this
+ * process dies. A dry run takes the same steps up to the commit, so that it gets the same refusals.
  */
 
 import { randomFillSync } from "node:crypto";
@@ -26,7 +26,10 @@ const unknownOutcome = problem(
   "No answer came in time, so the file may have been imported. It is safe to import it again: rows that were already imported change nothing.",
 );
 
-/** Converts the market's refusal to an error. The market runs its own checks, and may have changed since the comparison. */
+/**
+ * Converts the market's refusal of an import to an HTTP error. The market can refuse a file that the front-end
+ * accepted, because it runs its own checks, and its items may have changed in between.
+ */
 function importRefusalProblem(context: ChangeContext, refusal: Refusal): Problem {
   const found = explainRefusal(context, refusal);
   if (refusal.reason === "stock-changed") {
@@ -37,7 +40,10 @@ function importRefusalProblem(context: ChangeContext, refusal: Refusal): Problem
   return { ...found, message: `Nothing was imported. ${found.message}` };
 }
 
-/** The market's reply to a command with an id. A repeated answer counts like the first. */
+/**
+ * Submits a command with a new request id, and resolves to the market's reply. A replayed reply is treated like a first
+ * one.
+ */
 export async function submitIdentified(
   context: ChangeContext,
   create: (id: RequestId) => Command,

@@ -1,4 +1,4 @@
-/** What the reply to an import says about the file, and about what it changes. */
+/** Builds the reply to an import: how the file was read, what changed, and the warnings and problems. */
 
 import { columnKey } from "../../spreadsheets/columns/named-columns.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";

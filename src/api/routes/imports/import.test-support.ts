@@ -1,4 +1,4 @@
-/** Imports files into a market in this process, and reads its items back. */
+/** Test helpers that import files into an in-process market, and read its items back. */
 import assert from "node:assert/strict";
 import { call, type World } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 
@@ -24,7 +24,7 @@ export interface Item {
   readonly requiresShipping?: true;
 }
 
-/** The options of a world that runs with `--import-similar ask`. */
+/** Options for a test market that runs with `--import-similar ask`. */
 export const askSimilarOptions = { config: { importSimilar: "ask" } };
 
 export const setStock = "?setStock=true";

@@ -12,7 +12,7 @@ const cheese: ItemRow = {
 };
 const bread: ItemRow = { ...cheese, id: itemId(8), name: "Brot", sku: "B" };
 
-/** The row of an exported file, with edits. */
+/** Builds the row that an export has for the item `cheese`, with the given cells edited. */
 function exportedRow(edits: Partial<ItemFileRow> = {}): ItemFileRow {
   const { name, sku = "", title = "", priceMinor, quantity } = cheese;
   const exported = parseExported(describeExported(cheese, "here"));
@@ -39,7 +39,7 @@ function compare(
 const editOf = (compared: Comparison): unknown =>
   compared.kind === "impossible" ? compared.problem : "edit" in compared ? compared.edit : compared.kind;
 
-test("an exported row changes only the edited fields, whatever has happened to the item since", () => {
+test("importing an exported row changes only the cells that the user edited, whatever has happened to the item since", () => {
   const since = { priceMinor: 999, quantity: 4, volume: 8, title: "New title" };
   assert.deepEqual(editOf(compare(exportedRow(), since)), {});
   assert.deepEqual(editOf(compare(exportedRow({ priceMinor: 400 }), since)), { priceMinor: 400 });
@@ -47,7 +47,7 @@ test("an exported row changes only the edited fields, whatever has happened to t
   assert.deepEqual(editOf(compare(exportedRow({ name: "Bergkäse" }))), { texts: { name: "Bergkäse" } });
 });
 
-test("terms are edited like other fields, and removed by emptying their cells", () => {
+test("an item's terms of sale, such as maxPerOrder, can be edited in an export, and are removed by emptying their cells", () => {
   const terms = {
     retired: true,
     maxPerOrder: 5,
@@ -79,7 +79,7 @@ test("terms are edited like other fields, and removed by emptying their cells", 
   assert.match(String(edited({ availableFrom: "01.03.2027" })), /must be a time/);
 });
 
-test("a sale that would end before it begins is refused, unless the item has or had these dates", () => {
+test("a row with availableFrom after availableUntil is refused, unless the item already has those dates or was exported with them", () => {
   const terms = { availableFrom: "2027-03-02T09:00:00.000Z", availableUntil: "2027-03-01T09:00:00.000Z" };
   const stored = {
     terms: {
@@ -100,19 +100,19 @@ test("a sale that would end before it begins is refused, unless the item has or 
   assert.match(String(editOf(compare(exportedRow({ exported, terms: later }), stored))), refusal);
 });
 
-test("a row whose edits were imported before changes nothing", () => {
+test("an edited export row changes nothing if its edits have already been imported", () => {
   const row = exportedRow({ name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15 });
   const now = { name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15, supplied: 17 };
   assert.deepEqual(editOf(compare(row, now)), {});
 });
 
-test("an edited quantity is applied once as a difference, and causes a question if somebody else changed the stock", () => {
+test("an edited quantity in an export is applied only once, and is refused if somebody else has adjusted the stock since", () => {
   const row = exportedRow({ quantity: 15 });
   assert.deepEqual(editOf(compare(row, { quantity: 13, supplied: 17 })), {});
   assert.match(String(editOf(compare(row, { quantity: 30, supplied: 32 }))), /changed since .*Export again/);
 });
 
-test("a stock count includes held units, and an unedited exported quantity does not replace the stock", () => {
+test("with `setStock`, a row's quantity includes held units, and an unedited quantity from an export is ignored", () => {
   const counted = (quantity: number): unknown =>
     editOf(compare({ line: 2, name: "Käse", quantity }, { quantity: 9, held: 3 }, "here", true));
   assert.deepEqual(counted(10), { delta: -2 });
@@ -121,11 +121,11 @@ test("a stock count includes held units, and an unedited exported quantity does 
   assert.deepEqual(editOf(compare(exportedRow(), { quantity: 4, volume: 8 }, "here", true)), {});
 });
 
-test("a spreadsheet's automatic reformatting does not count as an edit", () => {
+test("leading zeros that a spreadsheet dropped from a sku or title do not count as an edit", () => {
   assert.deepEqual(editOf(compare(exportedRow({ sku: "423", title: "7" }))), {});
 });
 
-test("the import asks about a price that changes by a factor of exactly 100", () => {
+test("a row whose price is exactly 100 times or 1/100 of the old price is refused as a likely confusion of cents", () => {
   assert.match(String(editOf(compare(exportedRow({ priceMinor: 35_000 })))), /exactly 100 times .* cents/);
   assert.match(
     String(editOf(compare(exportedRow({ priceMinor: 4 }), { priceMinor: 400 }))),
@@ -146,7 +146,7 @@ const changedBySpreadsheets: readonly (readonly [
   ["sku", "340123450000000018", "3.40123E+17"],
 ];
 
-test("texts that a spreadsheet converted to numbers or booleans are not edits, and those converted to dates are refused", () => {
+test("an import ignores cells that a spreadsheet converted to numbers or booleans, and refuses those converted to dates", () => {
   const edit = (field: string, was: string, is: string): unknown => {
     const item = { ...cheese, [field]: was };
     const exported = parseExported(describeExported(item, "here"));
@@ -161,7 +161,7 @@ test("texts that a spreadsheet converted to numbers or booleans are not edits, a
   assert.deepEqual(edit("title", "3.10", "3.2"), { texts: { title: "3.2" } });
 });
 
-test("a file that is not an export does not replace skus", () => {
+test("a file that is not a Bazaar export can give an item a sku, but cannot replace an existing one", () => {
   assert.match(
     String(editOf(compare({ line: 2, name: "Brot", sku: "SUP-77" }))),
     /has the sku "B", not "SUP-77"/,
@@ -174,13 +174,13 @@ test("a file that is not an export does not replace skus", () => {
   });
 });
 
-test("a row that could match two items is refused", () => {
+test("an edited row is refused if it takes another item's name or sku, or removes the item's title", () => {
   assert.match(String(editOf(compare(exportedRow({ name: "Brot" })))), /another item "Brot"/);
   assert.match(String(editOf(compare(exportedRow({ sku: "B" })))), /belongs to "Brot"/);
   assert.match(String(editOf(compare(exportedRow({ title: undefined } as never)))), /cannot be removed/);
 });
 
-test("a stock outside the market's limits is refused", () => {
+test("an edited quantity is refused if it would make the stock negative or exceed the market's maximum", () => {
   assert.match(String(editOf(compare(exportedRow({ quantity: 101 })))), /100 at most/);
   assert.match(
     String(editOf(compare(exportedRow({ quantity: 1 }), { quantity: 3, volume: 9 }))),

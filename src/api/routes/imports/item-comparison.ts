@@ -1,6 +1,6 @@
 /**
- * Compares a row of a file with the market's items: it adds an item, changes one, changes nothing, or cannot be carried
- * out. An ambiguous row is refused with a question for the user.
+ * Compares one row of an imported file with the market's items, and decides whether the row adds an item, changes one,
+ * changes nothing, or is invalid. An ambiguous row is refused with a question for the user.
  */
 
 import type { ImportRow } from "../../../features/imports/import-rows.ts";
@@ -34,15 +34,15 @@ import { quoted } from "./quoted.ts";
 import { compareStocks, newStockProblem, quantitiesOf, type StockOptions } from "./stock-comparison.ts";
 
 export interface ComparisonOptions extends StockOptions {
-  /** What identifies the market in exported files. */
+  /** The id that marks this market's own exported files. */
   readonly market: string;
   /** Number of decimal places in the market's prices. */
   readonly decimals: number;
   /** The columns that the file has. */
   readonly columns: ReadonlySet<string>;
-  /** The file's skus are ids, which another system may have given to other items. */
+  /** Whether the file's sku column really holds product ids, which another system may have given to different items. */
   readonly hasMereIds?: boolean;
-  /** Whether a shop's file describes items, or has only their stocks. */
+  /** For a shop system's export: whether it describes the items (`catalog`), or has only their stock (`inventory`). */
   readonly shopFile?: "catalog" | "inventory";
 }
 
@@ -163,11 +163,14 @@ export function exponentWarning({ sku = "" }: ItemFileRow, found: FoundItems): s
   const [item] = exponentCodes(sku).flatMap((code) => found.withSku(code) ?? []);
   return (
     item &&
-    `A spreadsheet may have made the sku ${quoted(sku)} of ${quoted(item.sku ?? "")}, which ${quoted(item.name)} keeps. If so, format the column as text, and enter the codes again.`
+    `A spreadsheet may have turned the sku ${quoted(item.sku ?? "")} into the number ${quoted(sku)}. The item ${quoted(item.name)} keeps its sku. If so, format the column as text, and enter the codes again.`
   );
 }
 
-/** Warns if a row changes the price or stock of an item that was matched by name alone, although the row has unread cells. */
+/**
+ * Returns a warning if a row matched an item by name alone and changes its price or stock, although the file has
+ * ignored columns (`unread`) that may distinguish variants.
+ */
 export function unreadOptionsNote(
   { sku }: ItemFileRow,
   { item, edit }: { readonly item: ItemRow; readonly edit: Edit },
@@ -179,11 +182,11 @@ export function unreadOptionsNote(
     (edit.priceMinor ?? edit.delta ?? edit.stocks) === undefined
   )
     return undefined;
-  return `The row changes the item with the same name, whatever it has under ${listHeadings(unread)}. If such a column tells variants apart, name it "Variant". You can also say ${columnFlag("options")}.`;
+  return `The row changes the item with the same name, and its cells under ${listHeadings(unread)} are ignored. If such a column tells variants apart, name it "Variant". You can also say ${columnFlag("options")}.`;
 }
 
 export const formerSkuQuestion = ({ name }: ItemRow): string =>
-  `The row's id is the sku of ${quoted(name)}. If the row is about that item, give both the same name or sku. If not, delete the column of ids.`;
+  `The row's product id is the sku of ${quoted(name)}, so the row may duplicate that item. If the row is about that item, give the row and the item the same name or sku. If not, delete the column of ids.`;
 
 const skuTakenProblem = ({ sku = "", name }: ItemRow): string =>
   `The sku ${quoted(sku)} belongs to ${quoted(name)}, but the row is about another item. Correct one of them.`;
@@ -220,7 +223,7 @@ function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
   if (typeof links === "string") return refuseRow(links);
   const change = changedTerms(row, undefined, new Set());
   if (typeof change === "string") return refuseRow(change);
-  // There is nothing to remove from a new item, except the market's defaults.
+  // A new item has no terms of sale to remove. But an explicit "no" must override the market's defaults for these two.
   const terms = {
     ...(row.terms?.requiresShipping !== undefined && { requiresShipping: false }),
     ...(row.terms?.coversBundles !== undefined && { coversBundles: false }),
@@ -320,7 +323,10 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
   return { kind, item, edit: { ...edit, ...change }, links, ...kept };
 }
 
-/** A text that a spreadsheet took for a number, such as `007`, is not an edit. */
+/**
+ * Whether a text cell was edited. A spreadsheet's automatic conversion, such as `007` to `7`, does not count as an
+ * edit.
+ */
 function isEdited(
   field: TextField,
   text: string,

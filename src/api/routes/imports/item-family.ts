@@ -1,11 +1,17 @@
-/** Indexes by their options the items that were imported from table rows with the same name. A product may have thousands. */
+/**
+ * Indexes items by their options (size, colour), so that a row finds its variant quickly. An item family is all the
+ * items imported from spreadsheet rows with the same name; it may have thousands.
+ */
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
 
-/** `fewer`: the row has only some of the item's options. `unclear`: the options differ, but do not contradict each other. */
+/**
+ * How a row's options compare with an item's. `other`: they contradict each other. `fewer`: the row has only some of
+ * the item's options. `unclear`: they differ without contradicting each other.
+ */
 type Relation = "same" | "other" | "fewer" | "unclear";
 
-/** The items whose options do not contradict a row's. */
+/** The items whose options do not contradict a row's options, grouped by how closely they match. */
 export type Relatives = Readonly<Partial<Record<Exclude<Relation, "other">, readonly ItemRow[]>>>;
 
 const optionValue = (options: readonly Pair[], name: string): string | undefined =>
@@ -47,5 +53,5 @@ export class ItemFamily {
   }
 }
 
-/** The items that have an option's value, and those that lack the option. */
+/** For one option of a row, such as size=M: the items that have the same value, and the items that lack that option. */
 type CompatibleItems = readonly [equal: readonly ItemRow[], lacking: readonly ItemRow[]];

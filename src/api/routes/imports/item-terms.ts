@@ -1,4 +1,6 @@
-/** Reads the terms of a row, and finds out which of them were edited. */
+/**
+ * Reads an imported row's terms of sale (limits, sale dates, retired, hidden and so on), and finds which were edited.
+ */
 
 import { parseIsoTime } from "../../../lib/iso-time.ts";
 import type { ItemTerms, TermsChange } from "../../../market/items/item-terms.ts";
@@ -12,7 +14,9 @@ import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { type TermColumn, termCell, termColumns } from "../../spreadsheets/columns/term-columns.ts";
 import { periodProblem } from "../items/item-body.ts";
 
-/** Parses a term's cell. Returns the value, `null` if the term does not apply, or an error message. */
+/**
+ * Parses one cell with a term of sale, such as maxPerOrder. Returns its value (`null` for "no"), or an error message.
+ */
 function readTerm(
   column: TermColumn,
   cell: string,
@@ -46,7 +50,10 @@ function readTerm(
   }
 }
 
-/** Returns the row's changes to `current`, or an error message. `columns` lists the file's columns. */
+/**
+ * Returns how the row changes the item's `current` terms of sale, or an error message. `columns` lists the file's
+ * columns.
+ */
 export function changedTerms(
   { exported, terms = {} }: ItemFileRow,
   current: ItemTerms | undefined,
@@ -57,7 +64,7 @@ export function changedTerms(
     const cell = terms[column];
     const before = termCell(column, current);
     if (cell === undefined) {
-      // An empty cell removes a term only if the row was exported.
+      // An empty cell removes a setting only if the row comes from an export in which that cell was filled.
       const isRemoved = columns.has(column) && exported?.had(column, undefined) === false;
       if (isRemoved && before !== undefined) changes[column] = null;
       continue;
@@ -71,8 +78,8 @@ export function changedTerms(
 }
 
 /**
- * What is wrong with the row's two dates together, as a sentence. Stored items may have any dates, so those that the
- * item has, or was exported with from any market, are accepted.
+ * Returns an error message if the row's availableFrom is after its availableUntil. Existing items may have such dates,
+ * so they are accepted if the item has them now, or had them when it was exported from any market.
  */
 export function datesProblem(
   { exported, terms = {} }: ItemFileRow,

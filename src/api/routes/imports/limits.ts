@@ -1,26 +1,40 @@
-/** Limits on imports of items. A front-end works on one at a time, and refuses others with 409. */
+/** Limits on imports of items. A front-end runs one import at a time, and refuses others with 409. */
 export const importLimits = {
   fileBytes: 64 * 1024 * 1024,
   /** A file that is too large is read to its end up to this size, so that the client receives the refusal. */
   drainBytes: 256 * 1024 * 1024,
-  /** Rows that are compared with the market's items at once, unless a product has more variants. */
+  /** How many rows are compared with the market's items in one batch, unless a product has more variants than this. */
   rowsPerComparison: 250,
-  /** Rows of a table with options that are matched without a pause. Each may be compared with all variants of its product. */
+  /**
+   * How many rows with options (size, colour) are matched before yielding to the event loop. Each such row may be
+   * compared with all variants of its product.
+   */
   variantsPerTurn: 25,
-  /** Ids, names and other keys in one query. */
+  /** Maximum number of ids, names and skus that one query looks up. */
   keysPerQuery: 2_000,
-  /** New titles that are checked for corrected spellings. An import that only warns also reads at most as many omitted items. */
+  /**
+   * Maximum number of new titles that are checked for resemblance to existing items. With `similar=warn`, it also
+   * limits how many existing items they are compared with.
+   */
   titlesCompared: 20_000,
-  /** A file is compared again when corrected titles were recognised, and once more for the options of those products. */
+  /**
+   * Maximum number of extra passes over a file: one after corrected titles were recognised, and one for those products'
+   * options.
+   */
   repeatedComparisons: 2,
-  /** Maximum encoded size of one part of an import. The market checks and applies a part without pausing. */
+  /**
+   * Maximum encoded size of one part of an import. It is small because a replica checks and applies a part in one step.
+   */
   partBytes: 32 * 1024,
-  /** Commands that carry out parts of an accepted import, sent at once. */
+  /** How many commands that each apply one part of a committed import are submitted at the same time. */
   partsInFlight: 4,
   /** Maximum number of problems and changes that a reply lists. */
   listed: 100,
-  /** The time to carry out an accepted import. After it the client is told that the outcome is unknown. */
+  /**
+   * How long the front-end waits for a committed import to be applied, before telling the client that the outcome is
+   * unknown.
+   */
   carryOutMs: 120_000,
-  /** A connection without traffic is kept open for this long. */
+  /** How long an import's connection may stay idle while the client waits for the reply. */
   replyMs: 10 * 60_000,
 } as const;

@@ -1,4 +1,7 @@
-/** Reads the product of a row and the items that it uses, and finds out which of them were edited. */
+/**
+ * Reads an imported row's links to other things: its product, and the items whose stock it uses. Finds which were
+ * edited.
+ */
 
 import { hasRepeatedName, type ItemLinks, type ProductRequest } from "../../../market/items/item-links.ts";
 import type { ItemTerms } from "../../../market/items/item-terms.ts";
@@ -28,7 +31,10 @@ export interface LinksChange {
 
 const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
 
-/** Returns the row's changes to `current`, or an error message. `columns` lists the file's columns. */
+/**
+ * Returns how the row changes the item's `current` product and uses, or an error message. `columns` lists the file's
+ * columns.
+ */
 export function changedLinks(
   row: ItemFileRow,
   current: ItemLinks | undefined,
@@ -36,7 +42,7 @@ export function changedLinks(
 ): LinksChange | string {
   const { exported } = row;
   const isEdited = (column: LinkColumn, cell: string | undefined): boolean => {
-    // An empty cell removes a link only if the row was exported.
+    // An empty cell removes the item's product or uses only if the row comes from an export.
     if (cell === undefined && (exported === undefined || !columns.has(column))) return false;
     if (exported?.had(column, cell)) return false;
     const before = linkCell(column, current);
@@ -63,7 +69,7 @@ function changedProduct(
   const hasTerms = isEdited("productTerms", pairsCell(row.productTerms));
   if (name === undefined)
     return hasOptions || hasTerms
-      ? "The row has options or terms of a product, but no product. Name one."
+      ? "The row has options or product terms, but no product. Fill in its product column."
       : undefined;
   if (!joins && hasTerms)
     return `An import cannot change the terms of the product ${quoted(name)}. Change them with PATCH /product-groups, and undo the edit here, or delete the column "product terms".`;
@@ -104,14 +110,14 @@ function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | strin
   }
   const row = { line: 0, terms };
   const change = datesProblem(row, undefined) ?? changedTerms(row, undefined, new Set());
-  // There is nothing to remove from a new product.
+  // A new product has no terms of sale to remove, so the change holds only values and can serve as its terms.
   return typeof change === "string" || Object.keys(change).length > 0
     ? (change as ItemTerms | string)
     : undefined;
 }
 
 function readUses(pairs: readonly Pair[]): readonly NamedUse[] | string {
-  if (pairs.length > usesPerItem) return `An item can use at most ${usesPerItem} others.`;
+  if (pairs.length > usesPerItem) return `The uses column can list at most ${usesPerItem} items.`;
   const uses = pairs.map(({ name, value }) => ({
     name,
     units: /^\d*$/.test(value) ? Number(value || 1) : 0,
@@ -120,6 +126,6 @@ function readUses(pairs: readonly Pair[]): readonly NamedUse[] | string {
   if (wrong !== undefined)
     return `The use of ${quoted(wrong.name)} needs an item's name and from 1 to ${quantityMax} units. Separate uses by semicolons, as in "Hall=4; Ribbon=1".`;
   return hasRepeatedName(uses.map(({ name }) => comparableText(name)))
-    ? "The row uses an item twice. Add up the units."
+    ? "The row uses an item twice. List it once in the uses column, with the sum of the units."
     : uses;
 }

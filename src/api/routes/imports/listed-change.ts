@@ -7,7 +7,10 @@ export interface ListedChange {
   readonly line: number;
   readonly name: string;
   readonly kind: "added" | "changed";
-  /** The new values, with links formatted as cells. For the stock of an existing item, this is the number of units added. */
+  /**
+   * The new values, with product and uses formatted as in a file. An existing item's stock is given as the change in
+   * units.
+   */
   readonly values: object;
 }
 

@@ -1,4 +1,4 @@
-/** Examples of files that list only some of a market's items, or list them under corrected titles. */
+/** Tests imports of files that list only some of a market's items, or that list them under corrected titles. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
@@ -17,7 +17,10 @@ const wix = file("handleId,fieldType,name,sku,price,inventory,productOptionName1
 const polos = sizes("Polo,S,9,1", "Polo,M,9,2");
 const bowls = ["Bowl,B1,,30,5", "Bowl,B2,red,32,3"] as const;
 
-/** The files are imported in turn. The outcome is each item's name, price and stock, or the question about the last file. */
+/**
+ * In each case, the files are imported in turn. `outcome` is each item's final name, price and stock, or a pattern for
+ * the error that refuses the last file.
+ */
 const cases: Readonly<Record<string, readonly [files: readonly string[], outcome: string | RegExp]>> = {
   "one size of several": [
     [polos, sizes("Polo,M,9,7"), "name,Größe,quantity\npolo,s,4"],
@@ -120,7 +123,7 @@ const cases: Readonly<Record<string, readonly [files: readonly string[], outcome
 };
 
 for (const [what, [files, outcome]] of Object.entries(cases))
-  test(`a row finds its item, or the import asks: ${what}`, async (t) => {
+  test(`a later import matches its rows to the existing items, or is refused if ambiguous: ${what}`, async (t) => {
     const world = await worldFor(t);
     const others = (await allItems(world)).length;
     for (const text of files.slice(0, -1)) await importSuccessfully(world, text, setStock);
@@ -132,7 +135,7 @@ for (const [what, [files, outcome]] of Object.entries(cases))
     return assert.deepEqual([answer, items.join("; ")], ["none", outcome]);
   });
 
-test("importing a further size leaves existing sizes unchanged, under any recognised or user-named heading", async (t) => {
+test("importing another size of a product adds a variant and leaves the existing sizes unchanged, whatever the size column is called", async (t) => {
   const world = await worldFor(t);
   for (const [heading, query] of [["Talla"], ["options"], ["Cut", "?column=options=Cut"]]) {
     const vests = file(`Product,${heading},price`);
@@ -142,17 +145,17 @@ test("importing a further size leaves existing sizes unchanged, under any recogn
         changed: 0,
       });
   }
-  assert.match(await warningsOf(world, "name,Cut,price\nVest Cut,M,10"), /whatever it has under "Cut"/);
+  assert.match(await warningsOf(world, "name,Cut,price\nVest Cut,M,10"), /cells under "Cut" are ignored/);
 });
 
-test("items that were first imported without their size column are unchanged by a later import", async (t) => {
+test("importing a file again with its size column changes nothing if it was first imported with that column ignored", async (t) => {
   const world = await worldFor(t);
   const vests = "name,Talla,sku,price\nVest,S,A,9\nVest,M,B,9\nCap,L,,5";
   await importSuccessfully(world, vests, "?column=options=");
   assert.partialDeepStrictEqual(await importSuccessfully(world, vests), { added: 0, changed: 0 });
 });
 
-test("an item of unknown size takes the size of the first row with its name, with a warning", async (t) => {
+test("an item that was imported without a size takes the size of the first later row with its name, with a warning", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, "name,price\nVest,9");
   assert.match(await warningsOf(world, sizes("Vest,S,8,1")), /options were not known/);

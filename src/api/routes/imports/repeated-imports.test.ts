@@ -18,7 +18,7 @@ import {
   setStock,
 } from "./import.test-support.ts";
 
-/** Only imported items have this topic. */
+/** Returns the imported items. They are the only ones with the topic "T". */
 const itemsOf = async (world: World): Promise<readonly Item[]> =>
   (await allItems(world)).filter(({ topic }) => topic === "T");
 
@@ -31,12 +31,14 @@ const file =
     [headings, ...rows.map((row) => `${row},T`)].join("\n");
 const products = file("Handle,Title,Option1 Value,Variant SKU,Variant Price,Variant Inventory Qty,Type");
 const inventory = file("Handle,Title,Option1 Value,SKU,Dock,HS Code,COO");
-/** This file's items have no source, like those that version 0.3 imported. */
+/**
+ * Builds a file without shop-system ids. Its items are stored without a source, like those that version 0.3 imported.
+ */
 const plain = file("name,price,quantity,topic");
 const jugs = ["jug-1,Jug,,,5,1", "jug,Jug,,,7,1"];
 
 for (const isOld of [false, true])
-  test(`two handles with one title stay two items in any order${isOld ? ", also if they had no source" : ""}`, async (t) => {
+  test(`two Shopify products with the same title but different handles stay two items when re-imported in another order${isOld ? ", even if their handles were not stored" : ""}`, async (t) => {
     const world = await worldFor(t);
     await importSuccessfully(world, isOld ? plain("Jug,5,1", "Jug (jug),7,1") : products(...jugs));
     const { added, changed } = await importSuccessfully(world, products(...jugs.toReversed()));
@@ -50,7 +52,7 @@ for (const isOld of [false, true])
     assert.deepEqual(await listed(world), ["Jug: 3 at 6", "Jug (jug): 4 at 7"]);
   });
 
-test("ids from other shop systems distinguish items with the same name", async (t) => {
+test("product ids from WooCommerce, Square and PrestaShop keep two items with the same name apart", async (t) => {
   for (const [headings, kind] of [
     ["ID,Type,Name,Regular price,Categories,Parent", "simple"],
     ["Token,Variation Name,Item Name,Price,Category", ""],
@@ -63,7 +65,7 @@ test("ids from other shop systems distinguish items with the same name", async (
   }
 });
 
-test("variants with ids of their own are found in any order, and without their product", async (t) => {
+test("re-imported WooCommerce variants are matched by their ids, in any order and even without their product's row", async (t) => {
   const world = await worldFor(t);
   const woo = file("ID,Type,Name,Parent,Attribute 1 name,Attribute 1 value(s),Regular price,Categories");
   const rows = [1, 3].flatMap((id) => [
@@ -75,7 +77,7 @@ test("variants with ids of their own are found in any order, and without their p
     assert.partialDeepStrictEqual(await importSuccessfully(world, woo(...order)), { added: 0, changed: 0 });
 });
 
-test("a new handle with a known title adds an item, but causes a question if the existing item has no source", async (t) => {
+test("a new Shopify handle with an existing title adds an item, but is refused as ambiguous if the existing item has no handle", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, products("clock,Clock,,,900,1"));
   await importSuccessfully(world, products("clock-1,Clock,,,20,2"));
@@ -86,7 +88,7 @@ test("a new handle with a known title adds an item, but causes a question if the
   assert.deepEqual((await listed(world)).slice(2), ["Lamp: 1 at 900", "Lamp (lamp-1): 2 at 20"]);
 });
 
-test("a row whose handle or option changed is matched by its sku, and causes a question if it has none", async (t) => {
+test("a Shopify row whose handle or option changed is matched by its sku, and is refused as ambiguous if it has no sku", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, products("tee,Tee,S,,9,1", "cap,Cap,S,c,9,1"));
   assert.match(await refusal(world, products("tee,Tee,Small,,9,1")), /new variant, or "Tee - S"/);
@@ -97,23 +99,26 @@ test("a row whose handle or option changed is matched by its sku, and causes a q
 });
 
 for (const heading of ["sku", "size"])
-  test(`a plain table that splits an item by ${heading} is refused until that item is retired`, async (t) => {
+  test(`a spreadsheet that splits an existing item into variants by ${heading} is refused until that item is retired`, async (t) => {
     const world = await worldFor(t);
     await importSuccessfully(world, plain("Tee,9,5"));
     const split = file(`name,${heading},price,quantity,topic`)("Tee,S,9,2", "Tee,M,9,3");
-    assert.match(await refusal(world, split), /"Tee" with several skus or options/);
+    assert.match(
+      await refusal(world, split),
+      /duplicate the existing item "Tee".* with several skus or options/,
+    );
     await importSuccessfully(world, file("name,retired,topic")("Tee,yes"));
     for (const added of [2, 0]) assert.equal((await importSuccessfully(world, split)).added, added);
   });
 
-test("when several rows share an item's name, the row with its sku matches it, and the item keeps its stock", async (t) => {
+test("when several rows have an existing item's name, the row with its sku matches it, and the others add items", async (t) => {
   const world = await worldFor(t);
   const sizes = file("name,sku,size,price,quantity,topic");
   await importSuccessfully(world, sizes("Tee,s,,9,2"));
   assert.equal((await importSuccessfully(world, sizes("Tee,m,M,9,3", "Tee,s,S,9,2"))).added, 1);
 });
 
-test("a sku that occurs twice in a shop's file stays with the item that already has it", async (t) => {
+test("if two rows of a Shopify file have the same sku, re-importing them in any order keeps the same two items", async (t) => {
   const world = await worldFor(t);
   const rows = ["a,A,,x,1,1", "b,B,,x,2,2"];
   for (const order of [rows, rows.toReversed(), rows.slice(1)])
@@ -121,7 +126,7 @@ test("a sku that occurs twice in a shop's file stays with the item that already 
   assert.deepEqual(await listed(world), ["A: 1 at 1", "B: 2 at 2"]);
 });
 
-test("a new title in a partial file renames the whole product", async (t) => {
+test("a Shopify file with a new title for only one variant renames the product for all its variants", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, products("r,Runer,41,,9,1", "r,,42,,9,1"));
   await importSuccessfully(world, products("r,Runner,42,,9,1"));
@@ -131,7 +136,7 @@ test("a new title in a partial file renames the whole product", async (t) => {
   );
 });
 
-test("a dry run lists a refusal that only the market can find", async (t) => {
+test("a dry run reports a refusal from the market's own checks, with the same message as the real import", async (t) => {
   const world = await worldFor(t);
   const variants = file("name,price,product,product terms,topic");
   await importSuccessfully(world, variants("A,1,Air,max per customer=1", "B,1,Air,"));
@@ -140,7 +145,7 @@ test("a dry run lists a refusal that only the market can find", async (t) => {
   assert.deepEqual(problems, [{ problem: await refusal(world, escaping) }]);
 });
 
-test("a dry run that an edit interrupts says what it has not checked", async (t) => {
+test("if an item is edited during a dry run, the reply warns that the market's limits were not checked", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, plain("Jug,5,1"));
   const edit = encodeCommand({
@@ -159,7 +164,7 @@ test("a dry run that an edit interrupts says what it has not checked", async (t)
   assert.deepEqual(await listed(world), ["Jug: 2 at 5"]);
 });
 
-test("terminal colour codes never become part of a name", async (t) => {
+test("an import refuses a name that contains terminal colour codes", async (t) => {
   const world = await worldFor(t);
   const name = "\u001b[32mTop\u001b[0m";
   const sizes = file("name,size,price,topic");
@@ -167,7 +172,7 @@ test("terminal colour codes never become part of a name", async (t) => {
     assert.match(await refusal(world, body), /Line 2: .*control character/);
 });
 
-test("a shop's files can be imported under older rules that store no item sources", async (t) => {
+test("Shopify files can be imported under rules version 8, which does not store handles", async (t) => {
   const world = await worldFor(t, { rules: 8 });
   await importSuccessfully(world, products("jug,Jug,,,5,2"), "?dryRun=true");
   await importSuccessfully(world, products("jug,Jug,,,5,2"));
@@ -176,7 +181,7 @@ test("a shop's files can be imported under older rules that store no item source
 });
 
 for (const heading of ["quantity", "quantity @ north"])
-  test(`a write-off since the export is not mistaken for an edit of "${heading}"`, async (t) => {
+  test(`an edit of the exported "${heading}" column is applied once, even if units were written off since the export`, async (t) => {
     const world = await worldFor(t);
     await importSuccessfully(world, file(`name,price,${heading},topic`)("Jug,5,12"));
     await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
@@ -192,7 +197,7 @@ for (const heading of ["quantity", "quantity @ north"])
     assert.deepEqual(await listed(world), ["Jug: 9 at 5"]);
   });
 
-test("skus are preferred to product ids, and replace ids that were stored as skus", async (t) => {
+test("a file with both skus and product ids uses the skus, which replace ids that an earlier import stored as skus", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, file("Product ID,Name,Price,Category")("71,Jug,5"));
   const both = file("Product ID,Product Code/SKU,Name,Price,Category,Product UPC/EAN");
@@ -214,7 +219,7 @@ test("skus are preferred to product ids, and replace ids that were stored as sku
 });
 
 longTest(
-  "an inventory file may move any number of stocks, and a dry run reports the limit on stock reductions",
+  "an inventory file can move the stock of more than 5,000 items, but a dry run refuses to reduce that many stocks",
   async (t) => {
     const world = await worldFor(t);
     const rows = (end: string) =>
@@ -230,7 +235,9 @@ longTest(
   },
 );
 
-/** Each variant has a price of its own, which identifies it whatever it is named. */
+/**
+ * Generates rows of a Shopify file. Each variant has a unique price, by which the test identifies it whatever its name.
+ */
 const catalogs = fc
   .array(
     fc.tuple(
@@ -250,7 +257,7 @@ const catalogs = fc
     ),
   );
 
-/** A plain table has no handles, so each of its products has a name of its own. */
+/** Generates rows of a plain spreadsheet. It has no handles, so each product needs a unique name. */
 const tables = fc
   .array(fc.tuple(fc.subarray(["S", "M", "L"]), fc.boolean()), { minLength: 2, maxLength: 5 })
   .map((all) =>
@@ -269,7 +276,7 @@ const formats = [
 ] as const;
 
 for (const [format, someRows, withPrices, withCounts] of formats)
-  test(`rows of ${format} in any order, twice, or split by product give the same items, prices and stock`, async () => {
+  test(`importing ${format} gives the same items, prices and stock when the rows are shuffled, repeated or split across files`, async () => {
     const cases = someRows.chain((rows) => {
       const pass = fc.tuple(
         fc.shuffledSubarray(rows, { minLength: rows.length }),

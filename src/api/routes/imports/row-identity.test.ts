@@ -1,4 +1,4 @@
-/** In every file format, a row means the same item, whatever else is in the file. */
+/** Property tests that, in every file format, a row matches the same item whatever other rows the file has. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -23,7 +23,10 @@ const products = fc.array(fc.record({ sizes: fc.subarray(sizes.slice(0, -1)), ha
   maxLength: 3,
 });
 
-/** A step edits one product in the shop, and then imports the rows that have a rank, sorted by rank. */
+/**
+ * A step edits one product in the simulated shop, and then imports a partial file. `ranks` says which rows that file
+ * has (those that are not null), and in what order.
+ */
 const step = fc.record({
   edit: fc.constantFrom("none", "title", "variant"),
   product: fc.nat(2),
@@ -31,7 +34,10 @@ const step = fc.record({
 });
 type ValueOf<Arbitrary> = Arbitrary extends fc.Arbitrary<infer Value> ? Value : never;
 
-/** Each history has products and prices of its own, so that all can share a market. A price identifies its variant. */
+/**
+ * Imports a shop's catalog, performs the steps, and checks the market's items after each. Each run has its own products
+ * and prices, so that all runs can share one market. A variant is identified by its unique price.
+ */
 async function runHistory(
   world: World,
   format: FileFormat,
@@ -89,7 +95,7 @@ async function runHistory(
     );
     for (const [k, item] of before.entries()) {
       if (rows.some(({ id }) => id === item.price)) continue;
-      // A corrected title renames the product of all its variants.
+      // Correcting a title also renames the product of variants that the file omits, so ignore that difference.
       const product = after[k]?.product?.replace("Kettle", "Kettel");
       assert.deepEqual(
         { ...after[k], product },
@@ -99,7 +105,10 @@ async function runHistory(
   }
 }
 
-/** Every run includes a single row, an added variant and a corrected title, with and without skus. */
+/**
+ * Fixed cases, so that every test run covers a one-row file, an added variant and a corrected title, with and without
+ * skus.
+ */
 const examples = [false, true].map((hasSkus): [ValueOf<typeof products>, ValueOf<typeof step>[]] => [
   [
     { sizes: ["S", "M"], hasSkus },
@@ -117,18 +126,21 @@ test("importing a partial file, a corrected title or a new variant duplicates no
     [],
   );
   for (const format of fileFormats)
-    await t.test(`${format.name}: ${format.headings.slice(0, 30)}`, async (t) => {
-      const world = await worldFor(t, askSimilarOptions);
-      const sample = writeFile(format, [{ product: 1, id: 2, title: "A", size: "", sku: "a", units: 1 }]);
-      assert.equal((await importSuccessfully(world, sample, "?dryRun=true")).format, format.name);
-      let runs = 0;
-      const property = fc.asyncProperty(
-        products,
-        fc.array(step, { minLength: 1, maxLength: 4 }),
-        (given, steps) => runHistory(world, format, runs++, given, steps),
-      );
-      await fc.assert(property, { examples, numRuns: byDepth(1, 3, 40), endOnFailure: true });
-    });
+    await t.test(
+      `file format ${format.name}, with the headings ${format.headings.slice(0, 30)}`,
+      async (t) => {
+        const world = await worldFor(t, askSimilarOptions);
+        const sample = writeFile(format, [{ product: 1, id: 2, title: "A", size: "", sku: "a", units: 1 }]);
+        assert.equal((await importSuccessfully(world, sample, "?dryRun=true")).format, format.name);
+        let runs = 0;
+        const property = fc.asyncProperty(
+          products,
+          fc.array(step, { minLength: 1, maxLength: 4 }),
+          (given, steps) => runHistory(world, format, runs++, given, steps),
+        );
+        await fc.assert(property, { examples, numRuns: byDepth(1, 3, 40), endOnFailure: true });
+      },
+    );
 });
 
 test("reimporting the market's own export duplicates no item, and a corrected name renames its item", async (t) => {
@@ -150,7 +162,7 @@ test("reimporting the market's own export duplicates no item, and a corrected na
         edit === "title" ? text.replace("Kettel", "Kettle") : text.replaceAll(`S${i}`, `L${i}`);
       if (edit === "title") expected[at] = { ...item, name: change(item.name) };
       else expected.push({ ...(JSON.parse(change(JSON.stringify(item))) as Item), id: expected.length + 1 });
-      // A copied row loses its cell `as exported`.
+      // To add a variant, the user copies a row and empties its `as exported` cell.
       return edit === "title" ? change(line) : change(line).replace(/[^,]*$/, "");
     });
     await importSuccessfully(world, [headings, lines[0], ...rows].join("\n"));

@@ -14,7 +14,7 @@ test("an import warns when it adds a free item, or makes a retired or hidden ite
   assert.match(await warningsOf(world, "name,hidden\nCap,no"), /becomes visible/);
 });
 
-test("an ignored yes/no column causes a warning, whatever its heading", async (t) => {
+test("an import warns about an ignored column of yes/no values, whatever its heading", async (t) => {
   const world = await worldFor(t);
   const warnings = (heading: string, on: string, off: string) =>
     warningsOf(world, `name,price,quantity,${heading}\nA,1,5,${on}\nB,1,5,${off}`, "?dryRun=true");
@@ -32,7 +32,7 @@ test("an ignored yes/no column causes a warning, whatever its heading", async (t
   assert.match(await warningsOf(world, shop, "?dryRun=true"), /were not read: "Actief"\./);
 });
 
-test("a sku that a spreadsheet read as scientific notation is kept, with a warning", async (t) => {
+test("if a spreadsheet turned the sku 12E3 into 12000, the import warns and the item keeps its sku", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, "name,sku,price\nBolt,12E3,1");
   for (const file of [
@@ -40,7 +40,7 @@ test("a sku that a spreadsheet read as scientific notation is kept, with a warni
     "name,sku\nBolt,12000",
     "name,sku,price\nNut,12000,1",
   ])
-    assert.match(await warningsOf(world, file), /made the sku "12000" of "12E3"/);
+    assert.match(await warningsOf(world, file), /turned the sku "12E3" into the number "12000"/);
   assert.equal((await world.get("/stocks/Bolt")).body.data.sku, "12E3");
 });
 
@@ -53,7 +53,7 @@ const shipping = [
   "Item Type,Product Name,Product Type,Product Code/SKU,Price\nProduct,LP,P,L,5\nProduct,MP3,D,M,5",
 ] as const;
 
-test("a shop's file says which items require shipping", async (t) => {
+test("an import sets requiresShipping from the physical or digital product type in each shop system's export", async (t) => {
   const world = await worldFor(t);
   for (const file of shipping) {
     await importSuccessfully(world, "name,price,requires shipping\nLP,5,no\nMP3,5,yes");
@@ -68,7 +68,7 @@ test("a shop's file says which items require shipping", async (t) => {
   assert.equal((await importSuccessfully(await worldFor(t, { rules: 8 }), shipping[0])).added, 2);
 });
 
-test("a virtual variation that shares a stock is not shipped, although new items are by default", async (t) => {
+test('an imported WooCommerce variation marked "virtual" needs no shipping, even if the market\'s default for new items is to ship', async (t) => {
   const world = await worldFor(t);
   const body = '{"requiresShipping":true}';
   const headers = { "content-type": "application/json" };
@@ -83,7 +83,7 @@ test("a virtual variation that shares a stock is not shipped, although new items
   assert.match(await order("Paper"), /unfulfilled/);
 });
 
-test("turning shipping on for an item warns about its earlier orders, including orders of bundles", async (t) => {
+test("an import that turns on shipping for an item warns that its earlier orders, even in bundles, are not listed for shipping", async (t) => {
   const world = await worldFor(t);
   await importSuccessfully(world, "name,price,quantity,uses\nLP,5,9,\nCD,5,9,\nBox,9,,LP=1");
   await world.post("/orders", { lines: [{ name: "Box", quantity: 1 }] });

@@ -21,11 +21,14 @@ export function saleNotes(change: ItemDifference): readonly string[] {
   ].filter((note) => note !== false);
 }
 
-/** The setting `requiresShipping` applies only to later orders. */
+/**
+ * Warns if a row turns on `requiresShipping` for an item that was already sold, because it applies only to later
+ * orders.
+ */
 export function missedOrdersWarning(change: ItemDifference): string | undefined {
   if (change.kind === "added" || !change.edit.terms?.requiresShipping) return undefined;
   const { item } = change;
-  // Units that were sold in bundles are missing from the item's volume.
+  // `volume` omits units that were sold in bundles, so also compare the units supplied with those on hand.
   const wasSold = item.volume > 0 || item.supplied > onHand(item);
   if (!wasSold || requiresShipping(item)) return undefined;
   return `${quoted(item.name)} now requires shipping, but its earlier orders are not listed as orders to ship. Find them with GET /orders?uses=${encodeURIComponent(item.name)}&shippingMissed=true.`;

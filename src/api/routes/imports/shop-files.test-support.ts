@@ -1,4 +1,4 @@
-/** Writes a shop's variants as a file of each format that an import reads. */
+/** Test helpers that write a list of product variants as a file, in each of the formats that an import can read. */
 
 export interface Variant {
   readonly product: number;
@@ -11,12 +11,15 @@ export interface Variant {
   units: number;
 }
 
-/** In the rows, `$title` stands for a field of the variant. `$first` is the title, but only in a product's first row. */
+/**
+ * A template for one file format. In its rows, a placeholder such as `$title` stands for that field of the variant.
+ * `$first` is the title in a product's first row, and empty in the others.
+ */
 export interface FileFormat {
   readonly name: string;
   readonly headings: string;
   readonly row: string;
-  /** The row above a product's variants. */
+  /** The template for the product's own row, in formats that put one above its variants. */
   readonly parent?: string;
   /** The row of a product without variants, if it differs from `row`. */
   readonly single?: string;

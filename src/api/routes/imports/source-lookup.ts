@@ -1,4 +1,7 @@
-/** Looks up the items that rows of a shop's file may refer to, with each item's source (its identity in the shop). */
+/**
+ * Looks up the existing items that a batch of imported rows may refer to. It also reads each item's source: the handle
+ * and variant id that the item has in the shop system from which it was imported.
+ */
 import type { FoundSource, ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { exponentCodes } from "../../spreadsheets/cells/spoiled-codes.ts";
@@ -7,7 +10,7 @@ import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { sourceKey } from "../../spreadsheets/file-sources.ts";
 import { FoundItems } from "./item-comparison.ts";
 
-/** Resolves with `undefined` if no replica answered in time. */
+/** Looks up items by id, name or sku. Resolves to `undefined` if no replica answered in time. */
 export type FindItems = (keys: {
   readonly ids: readonly number[];
   readonly names: readonly string[];
@@ -28,7 +31,7 @@ export type FindRelatives = (keys: {
 export interface Candidates {
   readonly items: FoundItems;
   readonly sources: ReadonlyMap<number, ItemSource | undefined>;
-  /** The keys are in the form of `sourceKey`. */
+  /** The items, keyed by the `sourceKey` of their source. */
   readonly bySource: ReadonlyMap<string, ItemRow>;
   readonly byHandle: ReadonlyMap<string | undefined, readonly ItemRow[]>;
   readonly byVariant: ReadonlyMap<string | undefined, readonly ItemRow[]>;
@@ -39,7 +42,10 @@ export interface Candidates {
 const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
   [...new Set(values)].filter((value) => value !== undefined);
 
-/** `findSources` and `findRelatives` are absent under rules that lack their queries. */
+/**
+ * Finds every item that one of these rows may refer to. Resolves to undefined if a read fails. `findSources` and
+ * `findRelatives` are absent if the market's rules version does not support those queries.
+ */
 export async function lookUpCandidates(
   rows: readonly ItemFileRow[],
   find: FindItems,
@@ -74,7 +80,7 @@ export async function lookUpCandidates(
     skus: distinct(rows.flatMap(({ sku, formerSku }) => [sku, formerSku, ...exponentCodes(sku ?? "")])),
   });
   if (matching === undefined) return undefined;
-  // A query that was split may find an item in each half.
+  // Remove duplicates: a query that was split in two may find the same item in both halves.
   const items = [...new Map(matching.map((item) => [item.id, item])).values()];
   const ids = items.map(({ id }) => id).filter((id) => !sources.has(id));
   const others = ids.length === 0 ? [] : await ask({ ids, handles: [], products: [] });

@@ -1,7 +1,8 @@
 /**
- * Decides which item each row of a shop's file is about: by its source, its id, its sku, or else its name. A name finds
- * only items without a source in that system. Such rows are deferred until all others have their items, so that the order
- * of the rows does not matter.
+ * Decides which existing item each row of a shop system's export refers to. It tries the row's source (its handle and
+ * variant in that system), then its id, its sku, and finally its name. A name matches only items that have no source in
+ * that system. Rows that depend on their name are deferred until all other rows are matched, so that the order of the
+ * rows does not matter.
  */
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
@@ -21,9 +22,9 @@ import { isSimilar } from "./spelling-index.ts";
 export interface Match {
   /** The row with its final name, sku and product. */
   readonly row: ItemFileRow;
-  /** Absent: the row is a new item. */
+  /** The existing item that the row refers to, or undefined if the row adds an item. */
   readonly item: ItemRow | undefined;
-  /** The source to store with the item. */
+  /** The item's identity in the shop system (handle and variant), if it has to be stored. */
   readonly source?: ItemSource;
 }
 
@@ -33,7 +34,7 @@ type MatchOutcome = ItemRow | undefined | string;
 /** If more rows than this share an item's name, the import asks the user instead of comparing their prices. */
 const sameNameRowsMax = 100;
 
-/** Returns the item's source if it comes from the same shop system as the row. */
+/** Returns the item's stored identity in a shop system, if that is the system from which the row comes. */
 function sourceOf(item: ItemRow, { stored }: RowSource, { sources }: Candidates): ItemSource | undefined {
   const source = sources.get(item.id);
   return source?.system === stored.system ? source : undefined;
@@ -47,7 +48,9 @@ function siblingsOf(item: ItemRow, source: RowSource, found: Candidates): readon
   return found.byHandle.get(sourceOf(item, source, found)?.handle ?? "") ?? [];
 }
 
-/** Whether the row has the item's title, or else its price and another spelling of the title. */
+/**
+ * Whether a row plausibly describes this item: it has the same title, or the same price and a similarly spelt title.
+ */
 function isCorrection({ priceMinor }: ItemFileRow, { plain, coded }: RowSource, item: ItemRow): boolean {
   const isSamePrice = (priceMinor ?? item.priceMinor) === item.priceMinor;
   const agree = (before: string | undefined, now: string): boolean =>
@@ -59,21 +62,24 @@ function isCorrection({ priceMinor }: ItemFileRow, { plain, coded }: RowSource, 
 
 export class SourceMatcher {
   readonly #file: ItemFile;
-  /** The line number of each source in the file. */
+  /** The line on which each handle and variant first appeared, keyed by `sourceKey`. Used to detect duplicate rows. */
   readonly #lines = new Map<string, number>();
   readonly #matchedIds = new Set<number>();
-  /** The names of added items. Like all names in keys here, they are in the form of `nameKey`. */
+  /** The names of the items that this file adds. All names in these sets and maps are normalised with `nameKey`. */
   readonly #addedNames = new Set<string>();
-  /** The plain names of the rows whose items have other names. */
+  /** The titles of rows that matched an item with a different name, such as one with a code appended. */
   readonly #sharedNames = new Set<string>();
-  /** The product of each handle, and all of those products. */
+  /** The product name chosen for each handle, and the set of all chosen product names. */
   readonly #products = new Map<string, string>();
   readonly #takenProducts = new Set<string>();
-  /** Deferred rows: by the id of the item that has their name, and variants that wait for their product. */
+  /**
+   * The deferred rows: those that have an existing item's name, keyed by its id, and variants that wait for their
+   * product.
+   */
   readonly #claims = new Map<number, ItemFileRow[]>();
   readonly #newVariants: ItemFileRow[] = [];
   readonly #renamedVariants = new Map<number, Match>();
-  /** The name of the item whose stock the variants of each handle share. */
+  /** For each handle whose variants share one stock: the name of the item that holds this stock. */
   readonly #pools = new Map<string, string>();
   #mayDefer = true;
 
@@ -103,7 +109,8 @@ export class SourceMatcher {
     if (typeof item === "string") return item;
     const byId = item || row.formerSku === undefined ? undefined : found.items.withSku(row.formerSku);
     if (byId && !sourceOf(byId, source, found)) return formerSkuQuestion(byId);
-    // If the id is numeric, the stored handle includes the title, and so changes with it.
+    // For a numeric id, the stored handle includes the title. After a change of title, find the siblings by their old
+    // handle.
     const retitled = item && item === identified && !known ? siblingsOf(item, source, found) : [];
     const product =
       row.product &&
@@ -117,12 +124,13 @@ export class SourceMatcher {
       if (!isSameName(name, source.coded.name) && !isSameName(name, row.coded?.name))
         this.#file.notes.add(
           row.line,
-          "The row is applied to an item of another name, which keeps its name.",
+          "The row matches an existing item that has a different name. That item is updated, but not renamed.",
         );
     }
     const system = item && found.sources.get(item.id)?.system;
     const isForeign = ![undefined, tableSystem, source.stored.system].includes(system);
-    // A variant in a file without its product keeps that product's handle.
+    // If a file lists a variant without its product's row, the variant keeps the product's handle that is already
+    // stored.
     const keepsSource = known || isForeign || (identified && !row.product && productOf(item));
     return {
       row: {
@@ -143,12 +151,17 @@ export class SourceMatcher {
     return [...rows.filter((row) => row.isPool), ...rows.filter((row) => !row.isPool)];
   }
 
-  /** A new title renames the whole product. These are the edits of the variants that the file lacks. */
+  /**
+   * Returns the edits for variants that the file omits but whose product it renames. A new title renames the whole
+   * product.
+   */
   omittedVariants(): readonly Match[] {
     return [...this.#renamedVariants].flatMap(([id, match]) => (this.#matchedIds.has(id) ? [] : match));
   }
 
-  /** Finds an item that was imported with the row's id and another title. It may be from another shop. */
+  /**
+   * Finds an item that was imported with the row's id but another title. It may be an unrelated item of another shop.
+   */
   #byId(row: ItemFileRow, source: RowSource, found: Candidates): MatchOutcome {
     const { id, plain } = source;
     if (id === undefined) return undefined;
@@ -187,7 +200,7 @@ export class SourceMatcher {
     if (item === undefined || this.#matchedIds.has(item.id)) return undefined;
     const before = sourceOf(item, source, found);
     if (before === undefined) return item;
-    // The item was renamed in the market as well.
+    // The format has no ids, and this item has the row's name but another handle. So it was renamed in the market too.
     if (this.#file.shop?.hasNoIds && before.handle !== source.stored.handle)
       return this.#file.sources?.has(before) ? undefined : item;
     // A variant with an id of its own may get a new one, or be exported without its product.
@@ -208,7 +221,10 @@ export class SourceMatcher {
     return true;
   }
 
-  /** If several rows have the item's name, or the handle suggests a second product of that name, the price must agree. */
+  /**
+   * Matches a row to the item with its name. If several rows have that name, or the handle (such as `mug-2`) suggests a
+   * second product with the same title, the price must agree too.
+   */
   #byName(row: ItemFileRow, source: RowSource, found: Candidates): MatchOutcome {
     const { plain, coded, handle = "" } = source;
     const item = this.#unclaimed(plain.name, source, found);
@@ -225,7 +241,10 @@ export class SourceMatcher {
     return `The row may be about ${quoted(item.name)}, or about another product with that title. If it is about that item, give both the same sku, or rename the item to ${quoted(coded.name)}. If no row is, give the item any other name.`;
   }
 
-  /** A variant whose option was renamed looks like a new one, and its units would count twice. */
+  /**
+   * Returns a question for the user if a new row may duplicate an existing variant that the file omits. A variant whose
+   * option was renamed looks like a new one, and its units would count twice.
+   */
   #variantQuestion(row: ItemFileRow, siblings: readonly ItemRow[], found: Candidates): string | undefined {
     if (row.priceMinor === undefined) return undefined;
     const whole =
@@ -249,7 +268,10 @@ export class SourceMatcher {
     return source !== undefined && this.#file.sources?.has(source) === true;
   }
 
-  /** Two handles never share a product, because they would share its limits and its sale. */
+  /**
+   * Chooses the product name for a handle. Two handles never get the same product, because they would then share its
+   * purchase limits and its sale.
+   */
   #product(line: number, source: RowSource, variants: readonly ItemRow[], found: Candidates): string {
     const [plain = "", coded = ""] = [source.plain.product, source.coded.product];
     const current = variants.map(productOf).find((name) => name !== undefined);
@@ -296,7 +318,10 @@ export class SourceMatcher {
     return name;
   }
 
-  /** Shops allow one sku for several items. The item that has it here keeps it. */
+  /**
+   * Removes the row's sku if another item already has it. Shop systems allow one sku for several items, but Bazaar does
+   * not.
+   */
   #withoutTakenSku(row: ItemFileRow, item: ItemRow | undefined, found: Candidates): ItemFileRow {
     const { sku, ...others } = row;
     if (sku === undefined || item?.sku !== undefined || !found.items.withSku(sku)) return row;

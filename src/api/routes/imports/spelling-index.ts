@@ -5,10 +5,13 @@
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import { isSameName } from "./item-likeness.ts";
 
-/** The titles that are compared on each side, in each order. */
+/** How many neighbouring titles are compared on each side of a title, in each of the two sort orders. */
 const neighboursCompared = 4;
 
-/** Whether a word is a number, a size or at most three letters long. One character of such a word often distinguishes items. */
+/**
+ * Whether a word is a number, a clothing size or at most three letters long. In such a word, one different character
+ * usually means a different item rather than a typo.
+ */
 const isCode = (word: string): boolean => word.length < 4 || /^\d|^x+[sl]$/.test(word);
 
 /** Splits a title into words and numbers, without case, accents and punctuation. */
@@ -65,11 +68,17 @@ const distinguishingMarks =
 const marksOf = (title: string): string =>
   `${title.normalize("NFKC").toUpperCase().match(distinguishingMarks)}`;
 
-/** Whether two similar titles differ in a way that suggests different goods. */
+/**
+ * Whether two similar titles differ in a code such as "AB", "VII" or "A+", which suggests different goods and not a
+ * typo.
+ */
 export const differInMarks = (a: string, b: string): boolean =>
   wordsOf(a).length === wordsOf(b).length && marksOf(a) !== marksOf(b);
 
-/** The titles must be distinct. The returned function never finds the title that it is given. */
+/**
+ * Indexes distinct titles. Returns a function that finds a differently spelt version of a title, never the title
+ * itself.
+ */
 export function spellingIndex(titles: Iterable<string>): (title: string) => string | undefined {
   const spellings = Array.from(titles, spellingOf);
   const orders = (["forward", "backward"] as const).map(

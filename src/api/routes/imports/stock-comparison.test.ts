@@ -3,7 +3,7 @@ import { type TestContext, test } from "node:test";
 import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { exportOf, importSuccessfully, refusal, setStock, warningsOf } from "./import.test-support.ts";
 
-/** Ten mugs are on hand, and three of them are sold or held. */
+/** Starts a market with ten mugs on the shelf, of which three are held, or sold but not yet shipped. */
 async function shelf(t: TestContext, heading = "quantity", path = "/orders") {
   const world = await worldFor(t);
   await importSuccessfully(
@@ -18,7 +18,7 @@ async function shelf(t: TestContext, heading = "quantity", path = "/orders") {
   return { world, count, sheet: (await exportOf(world)).replace(/,[^,]*\r\n/g, "\n") };
 }
 
-test("a correct stock count changes nothing, whether its column has the available units or those on hand", async (t) => {
+test("importing a correct stock count changes nothing, whether its heading means available units or units on hand", async (t) => {
   const { world, count, sheet } = await shelf(t);
   for (const heading of ["Available", "Qty available", "Stock disponible", "available @ default"])
     assert.equal(await count(`sku,${heading}\nM,7`), 7, heading);
@@ -42,7 +42,7 @@ for (const [heading, path] of [
   ["quantity @ north", "/orders"],
   ["quantity", "/holds"],
 ] as const)
-  test(`an export can be used for a stocktake, and the import asks before putting taken units back on sale: ${heading}, ${path}`, async (t) => {
+  test(`a stocktake typed into an export is refused if it may put held or sold units back on sale (${heading}, ${path})`, async (t) => {
     const { world, count, sheet } = await shelf(t, heading, path);
     const counted = (units: number): string => sheet.replace(/^(Mug,.*?),7,/m, `$1,${units},`);
     assert.equal(await count(sheet), 7);
@@ -65,14 +65,14 @@ test("a `counted` column is read as the quantity, or ignored with a warning if t
   assert.match(await refusal(world, sheet, setStock), /Delete the column "as exported"/);
 });
 
-test("a stock count entered in a full export does not put committed units back on sale", async (t) => {
+test("a shelf count typed into an export is refused with `setStock`, because it would put sold but unshipped units back on sale", async (t) => {
   const { world } = await shelf(t);
   const counted = (await exportOf(world)).replace(/^(Mug,.*?),7,/m, "$1,10,");
   assert.match(await refusal(world, counted, setStock), /3 units are sold.* without --set-stock/);
   assert.match(await warningsOf(world, counted), /must leave out the committed units/);
 });
 
-test("committed units are deducted once, whether or not Shopify's inventory knows them", async (t) => {
+test("importing Shopify's inventory deducts sold but unshipped units exactly once, whether or not Shopify also counts them as committed", async (t) => {
   const { world, count } = await shelf(t, "quantity @ Dock");
   const inventory = "Handle,SKU,Location,Committed,Available,On hand\nmug,M,Mall,1,0,1\nmug,M,Dock,";
   for (const cells of ["3,7,10", "0,10,10", "1,9,10"]) assert.equal(await count(inventory + cells), 7);

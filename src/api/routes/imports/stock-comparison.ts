@@ -18,22 +18,27 @@ import type { QuantityMeaning } from "../../spreadsheets/columns/quantity-meanin
 import { quoted } from "./quoted.ts";
 
 export interface StockOptions {
-  /** Whether a quantity without the column `as exported` replaces the stock of an existing item. */
+  /** Whether a row's quantity replaces an existing item's stock. Does not apply to rows with an `as exported` cell. */
   readonly setStock: boolean;
-  /** What the quantities at a location mean. Default: `onHand`. */
+  /**
+   * Says whether the file's quantities at a location include held and committed units. Default: `onHand`, which does.
+   */
   readonly meaningAt?: (location: string) => QuantityMeaning;
   /** The most units that the market allows of one item. */
   readonly maxStock: number;
-  /** Whether the file's stores account for all of the shop's units, including those that another file put at `default`. */
+  /**
+   * Whether the file's stores together have all of the shop's units, even those that an earlier file put at location
+   * `default`.
+   */
   readonly listsAllStores?: boolean;
   /** The file's quantities may be sums over all locations. */
   readonly mayHaveTotals?: boolean;
-  /** The locations that do not sell. */
+  /** The names of the locations whose stock is not for sale. */
   readonly aside?: ReadonlySet<string>;
 }
 
 export interface StockChange {
-  /** The units to add at `default`. */
+  /** The units to add at the location `default`. */
   readonly delta?: number;
   readonly stocks?: readonly {
     readonly location: string;
@@ -74,7 +79,9 @@ export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOpti
   return sum > maxStock ? stockLimitMessage(sum, maxStock) : undefined;
 }
 
-/** Returns the changes, or an error message. The row's locations must be spelt as in the market. */
+/**
+ * Returns how a row changes an item's stock, or an error message. The row's locations must be spelt as in the market.
+ */
 export function compareStocks(
   row: ItemFileRow,
   item: ItemRow,
@@ -103,7 +110,7 @@ export function compareStocks(
     keptStock ||= delta === undefined;
     if (delta === 0 && row.exported && quantity !== row.exported.stockAt(location).quantity)
       note =
-        "The edit of the quantity counts as done, because the stock was changed by as much since the export.";
+        "The edited quantity is not applied, because the stock has already been changed by the same amount since the export.";
     if (!delta) continue;
     if (isCount && onHand(place) > place.quantity && (delta < 0 || meaning !== "onHand"))
       note ??= meaning === "onHand" ? readAsOnHandNote : readAsAvailableNote;
@@ -134,9 +141,9 @@ export function compareStocks(
 }
 
 /**
- * The stocks that a row replaces. A shop's file of products puts its units at `default`, and its inventory lists the
- * same units by store, so together they must not count them twice. Returns a question for the user if the row is
- * ambiguous.
+ * Returns the quantities, by location, with which a row replaces an item's stock. A shop system's products file puts
+ * all units at the location `default`, and its inventory file lists the same units by store. Importing both must not
+ * count them twice. Returns a question for the user if the row is ambiguous.
  */
 function countedStocks(
   row: ItemFileRow,
@@ -170,7 +177,7 @@ function countedStocks(
   };
 }
 
-/** The units to add for a quantity that replaces the stock, or an error message. */
+/** Returns how many units to add at a location so that its stock matches a counted quantity, or an error message. */
 function countedChange(
   row: ItemFileRow,
   quantity: number,
@@ -183,20 +190,21 @@ function countedChange(
   if (meaning === "exported" && reserved > 0 && quantity > place.quantity)
     return `For ${about}, ${reserved} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${quantity} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
   if (meaning !== "onHand") return quantity - place.quantity;
-  // Orders that both the shop and the market know must not be deducted twice.
+  // Units that the shop system has already deducted for unshipped orders must not be deducted again by the market.
   const deducted = row.committed?.find((at) => nameKey(at.location) === nameKey(location))?.quantity ?? 0;
   const counted = quantity + Math.min(deducted, committed);
   if (counted < held && held <= reserved)
-    return `For ${about}, ${held} units are held for customers, so there cannot be only ${counted}. Count again, or release holds first.`;
+    return `For ${about}, ${held} units are held for customers, so the counted quantity of ${counted} is too low. Count again, or release holds first.`;
   if (counted < reserved)
-    return `For ${about}, ${reserved} units are held or sold and not yet shipped, so there cannot be only ${counted}. Count these too, or record the parcels that have left.`;
+    return `For ${about}, ${reserved} units are held or sold and not yet shipped, so the counted quantity of ${counted} is too low. Include those units in the count, or record the parcels that have left.`;
   return counted - onHand(place);
 }
 
 /**
- * The units to add. A quantity that was edited in an exported file means the difference, so that sales since the export
- * are kept. If the same difference is in the item's supply already, the file was imported before. Returns `undefined`
- * if the quantity is ignored, and an error message if it is ambiguous.
+ * Returns how many units to add at a location for a quantity that was edited in an exported file. Only the difference
+ * from the exported quantity is applied, so that sales since the export are kept. If the stock has already been
+ * adjusted by exactly that difference, the file was imported before, and the result is 0. Returns `undefined` if the
+ * quantity is ignored, and an error message if it is ambiguous.
  */
 function editedChange(
   { exported }: ItemFileRow,
@@ -210,10 +218,13 @@ function editedChange(
   const since = place.supplied - before.supplied;
   if (difference === 0 || since === difference) return 0;
   if (since === 0) return difference;
-  return `The stock of ${about} was changed since this file was exported, apart from orders (by ${since}). Export again, and repeat the edit.`;
+  return `The stock of ${about} was changed since this file was exported: it was adjusted by ${since}, not counting orders. Export again, and repeat the edit.`;
 }
 
-/** Turns units that an edit removes at `default` and adds at stores into a move. An import may have any number of moves. */
+/**
+ * If an edit removes units at the location `default` and adds units at stores, this expresses it as a move. Unlike
+ * stock reductions, moves are not limited in number per import.
+ */
 export function asMove(
   { delta = 0, stocks = [] }: StockChange,
   aside: ReadonlySet<string>,

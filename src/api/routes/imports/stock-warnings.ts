@@ -11,7 +11,7 @@ function yesNoColumnWarning({ columns }: ItemFile): string {
   return `The column ${JSON.stringify(heading)} has only 0 and 1, which may mean no and yes. If it counts units, say ${columnFlag("quantity", heading)}; if not, ${columnFlag("quantity", "")} leaves it out.`;
 }
 
-/** Returns an error if the file cannot be used to replace stocks. */
+/** Returns an error if `setStock` cannot be used with this file, because it has no column that clearly counts units. */
 export function setStockProblem(file: ItemFile): FileProblem | undefined {
   const { columns, stores, mayBeYesNo } = file;
   const ignoredColumns = file.ignoredColumns();

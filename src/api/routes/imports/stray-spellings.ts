@@ -1,6 +1,7 @@
 /**
- * Finds a title that one file spells in two ways: with and without a trailing period or full-width letters. The stray
- * spelling would make a second item, or a second product that escapes the sale of the first.
+ * Finds a title that one file spells in two ways, such as with and without a trailing period, or with full-width
+ * letters. The stray spelling would create a second item, or a second product to which the first one's sale does not
+ * apply.
  */
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
@@ -21,7 +22,7 @@ export interface StraySpelling {
 const plainKey = (title: string): string => nameKey(title.normalize("NFKC").replace(/[.。]$/, ""));
 
 export class StraySpellings {
-  /** The keys come from `nameKey`. */
+  /** Every title in the file, keyed by its `nameKey`. */
   readonly #titles = new Map<string, Title>();
   readonly #unusual: Title[] = [];
 
@@ -36,7 +37,10 @@ export class StraySpellings {
     this.#titles.set(key, title);
   }
 
-  /** A spelling that the market already has is never the stray one. */
+  /**
+   * Returns each stray spelling with the usual one. A spelling that the market already has never counts as the stray
+   * one.
+   */
   found(): readonly StraySpelling[] {
     return this.#unusual.flatMap((title) => {
       const plain = this.#titles.get(plainKey(title.text));

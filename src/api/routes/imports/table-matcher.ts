@@ -1,8 +1,10 @@
 /**
- * Decides which item a row of a plain table is about, if the table has columns such as `Size`. The row's sku decides, or
- * else its name and options together. The other rows of the file decide only what a new item is called.
+ * Decides which existing item a row of an ordinary spreadsheet refers to, if the sheet has option columns such as
+ * `Size`. The row is matched by its sku, or else by its name and options together. The other rows of the file affect
+ * only what a new item is called.
  *
- * The only row of a name becomes an item without a product. Its options are therefore stored as its source.
+ * If only one row has a name, it becomes an item without a product. Such an item cannot have options, so they are
+ * stored in its source record, for later imports to match.
  */
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
@@ -21,7 +23,7 @@ import type { Candidates } from "./source-lookup.ts";
 export interface TableMatch {
   /** The row, with the name of its matched item if there is one. */
   readonly row: ItemFileRow;
-  /** The source to store with the item. */
+  /** The source record to store with the item, by which later imports recognise its name and options. */
   readonly source?: ItemSource | undefined;
   /** Existing items that this new row may duplicate, unless each of them has its own row. */
   readonly rivals?: readonly ItemRow[];
@@ -33,7 +35,7 @@ interface Search {
   readonly row: ItemFileRow;
   readonly variant: TableVariant;
   readonly found: Candidates;
-  /** The row's name and product as a variant, and the variants that this product has in the market. */
+  /** The item name and product name that the row would get as a variant, and that product's variants in the market. */
   readonly names: TableVariant["plain"];
   readonly variants: readonly ItemRow[];
   /** The product's variants, and the items without a product that came from rows of the same name. */
@@ -63,9 +65,10 @@ export class TableMatcher {
       return undefined;
     if (item === undefined) return this.#added(search);
     if (row.isPool && variants.length > 0 && !isRetired(item))
-      return `The row may be about ${quoted(item.name)}, or be the stock that its variants share. Give the variants quantities, or delete their rows.`;
+      return `The row is ambiguous: it may describe the item ${quoted(item.name)}, or a stock that the variants of that name share. Give the variants quantities, or delete their rows.`;
     this.#matchedIds.add(item.id);
-    // An earlier import did not read the options column, and appended the sku to the name. That item stays without a product.
+    // An earlier import ignored the options column, and appended the sku to this item's name. Leave it without a
+    // product.
     if (
       bySku &&
       !productOf(item) &&
@@ -79,7 +82,7 @@ export class TableMatcher {
     const isKnown =
       isRelative || [variant.name, names.name, row.coded?.name].some((name) => isSameName(name, item.name));
     const product = row.product && ((isRelative && productOf(item)) || productFor(search));
-    // A row with fewer options must not remove the others.
+    // A row that lists only some of the item's options must not remove its other options.
     const hasFewer = relatives.fewer?.includes(item);
     const options = hasFewer ? item.links?.product?.options : undefined;
     const system = found.sources.get(item.id)?.system ?? tableSystem;
@@ -131,7 +134,7 @@ export class TableMatcher {
   }: Search): ItemRow | undefined {
     const coded = row.coded && found.items.named(row.coded.name);
     if (coded !== undefined) return coded;
-    // The file has several rows with this name and these options, and has told them apart by a code.
+    // Several rows have this name and these options, so a code was appended to this row's name to make it unique.
     if (![variant.name, variant.plain.name].some((name) => isSameName(name, row.name)))
       return same.find((item) => row.coded && !this.#matchedIds.has(item.id) && !hasOtherSku(item, row));
     // A row without a price cannot add an item, so it need not list all options.
@@ -155,7 +158,7 @@ export class TableMatcher {
     const isTaken = found.items.named(row.name ?? "") !== undefined;
     const mayBeProduct = variants.length > 0 && (!row.sku || (beside?.variants ?? 0) < variants.length);
     if ((options.length === 0 && mayBeProduct) || (isTaken && !row.sku))
-      return `The market has ${quoted(variant.name)} with options, and the row does not say which it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
+      return `The market has ${quoted(variant.name)} in variants with options such as a size, and the row does not say which variant it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
     return {
       row: isTaken ? { ...row, name: withCode(variant.name, row.sku ?? "") } : row,
       source: isSameName(row.name, variant.name) ? this.#freeSource(search) : undefined,
@@ -166,7 +169,7 @@ export class TableMatcher {
     };
   }
 
-  /** The row's source, unless an item has it already. */
+  /** Reserves and returns the row's source record, unless another item already has it. */
   #freeSource({ variant: { stored }, found }: Search): ItemSource | undefined {
     const isStored = found.byHandle
       .get(stored.handle)
@@ -180,7 +183,9 @@ export class TableMatcher {
 const productFor = ({ row, variant, names }: Search): string | undefined =>
   names === variant.coded ? names.product : row.product;
 
-/** Finds an item whose options the market does not know, or whose product has another name by now. */
+/**
+ * Finds a row's item by name. This catches items whose options were never stored, or whose product has been renamed.
+ */
 function findByName({ row, variant, found, names, family }: Search): ItemRow | undefined {
   if (!isSameName(row.name, variant.name))
     return found.items.named(names === variant.coded ? names.name : (row.name ?? ""));

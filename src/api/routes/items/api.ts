@@ -1,4 +1,4 @@
-/** Items over HTTP. */
+/** The HTTP routes that list, add, look up and change items. */
 
 import { itemId } from "../../../lib/units.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
@@ -23,7 +23,9 @@ import { itemFilters, listItems } from "./item-lists.ts";
 import { itemRefusals } from "./refusals.ts";
 import { itemReply } from "./schemas.ts";
 
-/** The item that a path names. A segment of only digits is an id. An id that no item can have is reported as not found. */
+/**
+ * Parses the path segment that names an item. A segment of only digits is an id; an id that is out of range gets 404.
+ */
 const itemInPath: PathParameter<Exclude<ItemReference, { kind: "sku" }>> = {
   schema: string,
   read(given) {

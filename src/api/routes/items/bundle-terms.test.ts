@@ -16,7 +16,7 @@ async function labelOf(t: TestContext, terms: object = {}) {
   return { ...shop, left };
 }
 
-test("ten bundles bypass neither the limit nor the sale date of a component whose terms cover bundles", async (t) => {
+test("if an item has coversBundles, buying it inside bundles cannot bypass its purchase limit or its sale date", async (t) => {
   const { ok, refused, world } = await labelOf(t, { availableFrom: future });
   assert.partialDeepStrictEqual(await ok("GET /stocks/Pair"), { maxPerCustomer: 1, availableFrom: future });
   await refused("not-on-sale", "POST /orders", forAnn({ Bundle: 1 }));
@@ -31,7 +31,7 @@ test("ten bundles bypass neither the limit nor the sale date of a component whos
   await ok("POST /orders", forAnn({ Bundle: 10 }));
 });
 
-test("a bundle that is given back frees exactly the limit that it used, despite edits in between", async (t) => {
+test("releasing, returning or cancelling a bundle frees exactly the purchase limit that it used, even if the items were edited since", async (t) => {
   const { ok, left } = await labelOf(t, { maxPerCustomer: 5, coversBundles: false });
   const earlier = await ok("POST /holds", forAnn({ Bundle: 1 }));
   await ok("PATCH /stocks/LP", { coversBundles: true });
@@ -48,7 +48,7 @@ test("a bundle that is given back frees exactly the limit that it used, despite 
   assert.equal(await left(), 5);
 });
 
-test("a pack in the same product as its contents counts once, and a variant cannot leave a product that covers bundles", async (t) => {
+test("if a product has coversBundles, a multipack in that product counts once towards its limit, and its variants cannot leave it", async (t) => {
   const { ok, refused, left } = await labelOf(t, {
     maxPerCustomer: null,
     coversBundles: false,
@@ -63,14 +63,14 @@ test("a pack in the same product as its contents counts once, and a variant cann
   assert.equal(await left(), 1);
 });
 
-test("a retired, hidden component still limits its bundles, and the refusal does not name it", async (t) => {
+test("the maxPerOrder of a retired, hidden component still limits its bundles, and the refusal does not name the component", async (t) => {
   const { ok, refused } = await labelOf(t, { retired: true, hidden: true, maxPerOrder: 3 });
   const refusal = await refused("max-quantity-exceeded", "POST /orders", forAnn({ Pair: 2 }));
   assert.partialDeepStrictEqual(refusal, { name: "Pair", requested: 2, available: 1 });
   await ok("POST /orders", forAnn({ Pair: 1 }));
 });
 
-test("a waiting list offers no bundle to a customer at the limit of one of its components", async (t) => {
+test("a waiting list offers no bundle to a customer who has reached the purchase limit of one of its components", async (t) => {
   const { ok, refused, world } = await labelOf(t, { quantity: 2, maxPerCustomer: 3 });
   await ok("POST /orders", forAnn({ LP: 2 }));
   await refused("customer-limit", "POST /waiting-list", { name: "Pair", customer: "ann" });
@@ -83,7 +83,7 @@ test("a waiting list offers no bundle to a customer at the limit of one of its c
 });
 
 for (const shape of ["a product with a date", "variants with dates", "separate items"])
-  test(`after the sale period of ${shape} ends, only a like-for-like exchange can take units`, async (t) => {
+  test(`after the sale period of ${shape} has ended, an order can still be exchanged, but only for equivalent goods`, async (t) => {
     const { ok, add, refused } = await shopFor(t);
     const product = shape === "separate items" ? undefined : "Shirt";
     for (const name of ["S", "M"]) await add(name, { quantity: 5, product, coversBundles: true });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-test("changing some item defaults keeps the others, and a new item can opt out of a default", async (t) => {
+test("PATCH /item-defaults changes only the defaults that it names, and a new item can override a default", async (t) => {
   const { ok, add } = await shopFor(t);
   await ok("PATCH /item-defaults", { saleUnitsPerBuyer: 2 });
   await ok("PATCH /item-defaults", { requiresShipping: true });

@@ -1,4 +1,4 @@
-/** The defaults for new items over HTTP. */
+/** The HTTP routes that read and change the default settings for new items. */
 
 import { defaultsRow } from "../../../features/items/item-defaults.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";

@@ -1,4 +1,4 @@
-/** The export of all items, which can be edited and imported again. */
+/** Exports all items as CSV, which can be edited and imported again, or as JSON Lines. */
 
 import { boolean } from "../../../lib/codec.ts";
 import { defaultLocation, onHand, stockAt } from "../../../market/items/item-stock.ts";
@@ -18,7 +18,10 @@ import { fixedTermColumns, flagColumns, termCell } from "../../spreadsheets/colu
 const headingsOf = (columns: readonly ItemColumn[]): readonly string[] =>
   columns.map((column) => itemColumns[column][0]);
 
-/** The cell is empty if the item was never stocked at this location, or has no stock of its own. */
+/**
+ * Returns the CSV cell for an item's quantity at a location. It is empty if the item was never stocked there, or has no
+ * stock of its own.
+ */
 function quantityCell(item: ItemRow, location: string): Cell {
   if (location === defaultLocation) return item.links?.hasNoStock ? undefined : stockAt(item).quantity;
   return item.places?.find((place) => place.location === location)?.quantity;

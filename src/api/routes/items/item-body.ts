@@ -25,7 +25,7 @@ const stock = integerIn(0, stockMax);
 const removableField = <T>(meaning: string, schema: Reader<T>) =>
   optional(describe(`${meaning} \`null\` removes it.`, nullable(schema)));
 
-/** `null` removes a term, and so does `false`. */
+/** The request fields for an item's terms of sale (limits, dates, visibility). `null` or `false` removes a setting. */
 export const saleTermFields = {
   retired: removableField(
     "`true`: it cannot be ordered, and is missing from lists. Its orders and holds stay.",
@@ -59,7 +59,7 @@ const termFields = {
   ),
 };
 
-/** What is wrong with the two dates of one request or row, as a sentence without its full stop. */
+/** Returns an error message, without a full stop, if `availableFrom` is after `availableUntil`. */
 export function periodProblem({
   availableFrom: from,
   availableUntil: until,
@@ -69,7 +69,7 @@ export function periodProblem({
   return `availableFrom (${start}) is after availableUntil (${end}), so the item could never be bought; swap or correct them`;
 }
 
-/** Separates the terms from the other fields. */
+/** Splits a request body into the item's terms of sale (limits, dates and so on) and its other fields. */
 export function splitTerms<Body extends ValuesOf<typeof termFields>>(
   body: Body,
 ): { readonly terms: TermsChange; readonly others: Omit<Body, keyof typeof termFields> } | Invalid {
@@ -123,7 +123,8 @@ function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & WithNote
   return convert(body, (fields) => {
     const split = splitTerms(fields);
     if (split instanceof Invalid) return split;
-    // A new item has no terms to remove, except the market's default.
+    // A new item has no settings to remove, so drop the nulls. But an explicit "no" must override the market's two
+    // defaults.
     const terms: ItemTerms = {
       ...Object.fromEntries(Object.entries(split.terms).filter(([, term]) => term !== null)),
       ...(split.terms.requiresShipping === null && { requiresShipping: false }),
@@ -153,7 +154,7 @@ function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & WithNote
   });
 }
 
-/** A command that changes an item, without the item. */
+/** A command that changes an item, without its request id and without the reference to the item. */
 export type ItemChange =
   | Omit<CommandOf<"change-item">, "id" | "item">
   | Omit<CommandOf<"edit-item">, "id" | "item">;
@@ -218,7 +219,8 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & WithNote> {
       ...(!isEmpty(texts) && { texts }),
     } as const;
     if (onHand === undefined && expected === undefined)
-      // If only fields of the oldest rules change, send the old command, which every market understands.
+      // If the request uses only fields that the first rules version had, send the old command, which every market
+      // understands.
       return (terms ?? texts.name) === undefined && isEmpty(later)
         ? { kind: "change-item", ...amounts, ...texts }
         : edit;
@@ -261,7 +263,10 @@ export const changeBody = annotate(itemChange(cleanedTextSchemas), {
   examples: [{ delta: 1 }],
 });
 
-/** Under rules version 1, texts were not cleaned. Requests from that time are recognised by their original texts. */
+/**
+ * Rules version 1 did not normalise texts. To recognise a repeat of a request from that time, parse its texts
+ * unchanged.
+ */
 const originalTextSchemas: TextSchemas = { name: text, other: text };
 export const originalItemBody = newItem(originalTextSchemas);
 export const originalChangeBody = itemChange(originalTextSchemas);

@@ -1,4 +1,4 @@
-/** `POST` and `PATCH` of items. */
+/** The handlers that add an item (`POST`) and change one (`PATCH`). */
 
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import { tryReadReply } from "../../http/reads/decoding.ts";
@@ -45,9 +45,10 @@ function submitItem<Body extends { readonly note?: string }>(
 }
 
 /**
- * Under rules version 1, a change of an item was recognised by its texts as they were sent; today texts are cleaned
- * first. As long as answers from that time are remembered, the change is first submitted in the old form. This repeats
- * an existing answer and executes nothing. `otherwise` is called if there is none.
+ * Replays the stored reply if this request repeats one from rules version 1. That version recognised a repeated item
+ * change by its texts exactly as sent, whereas later versions normalise them first. So while such replies may still be
+ * stored, the change is first submitted in the old form, which can only replay a reply and executes nothing. Calls
+ * `otherwise` if there is no stored reply.
  */
 function answerFromFirstRules(
   call: Call,

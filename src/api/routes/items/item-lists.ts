@@ -1,4 +1,7 @@
-/** `GET /<resource>`: lists of items by id, name, stock or sales, of those that run low, and of retired ones. */
+/**
+ * `GET /<resource>`: lists items, sorted by id, name, stock or sales. Filters select low-stock or retired items, among
+ * others.
+ */
 
 import { itemId } from "../../../lib/units.ts";
 import type { ItemOrder, ItemRank } from "../../../market/items/item-ranking.ts";
@@ -48,7 +51,8 @@ const figuresHidden = problem(
 export function listItems({ context, http, query: filters, consistency }: Call<undefined, Filters>): void {
   const audience = audienceOf(http.caller);
   if (filters.sort === "sales" && audience === "public-without-figures") return reject(http, figuresHidden);
-  // While the rules are unknown, the query includes hidden items, and `context.items` removes them from the reply.
+  // While the rules version is unknown, the query includes hidden items, and `context.items` removes them from the
+  // reply.
   const isPublic = audience !== "staff" && hasRules(context.replicas.rules, integritySince);
   const list = readList(isPublic ? { ...filters, isPublic } : filters, context);
   if ("status" in list) return reject(http, list);
@@ -135,7 +139,7 @@ export function readCursor(cursor: string): number | Problem {
   return id !== undefined && writeCursor(Number(id)) === cursor ? Number(id) : invalidCursor(cursor);
 }
 
-/** The cursor after an item of a ranked list. Opaque to clients. */
+/** Returns a function that makes the opaque `next` cursor from the last item on a page of a sorted list. */
 function rankCursor(sort: ItemOrder): (last: ItemRow) => string {
   return (last) => {
     const { value, id } = rankOf(sort, last);

@@ -30,7 +30,10 @@ const { itemsMax, optionsPerItem, usesPerItem, quantityMax, stockMax, locationsM
 /** The fields by which a request names an item. */
 export const itemNames = { name: text, id: integerIn(1, itemsMax), sku };
 
-/** An object with these fields, and one of `name`, `id` and `sku`, which becomes `item`. */
+/**
+ * Builds the schema of an object that has these fields and exactly one of `name`, `id` and `sku`, which is parsed into
+ * `item`.
+ */
 export function objectWithItemReference<const E extends Entries>(
   what: string,
   entries: E,

@@ -1,4 +1,4 @@
-/** Locations and transfers over HTTP. */
+/** The HTTP routes for stock locations, and for transfers of units between them. */
 
 import { renderLocation } from "../../../features/items/add-location.ts";
 import { renderTransfer } from "../../../features/items/locations.ts";
@@ -113,7 +113,7 @@ export const api = featureApi({
       meaning: "`from` names a location that does not sell.",
       isFinal: true,
       message: ({ location }) =>
-        `The location ${quote(location)} does not sell. Name another, or transfer its units to one that does.`,
+        `The location ${quote(location)} holds stock that is not for sale. Name another location, or first transfer the units to one that sells.`,
     },
     "location-taken": {
       ...locationFacts,

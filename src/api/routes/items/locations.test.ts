@@ -26,8 +26,8 @@ async function warehouses(t: Parameters<typeof shopFor>[0]) {
 const sources = ({ lines }: { lines: { from: { location: string; quantity: number }[] }[] }): string[] =>
   lines.map(({ from }) => from.map(({ location, quantity }) => `${location} ${quantity}`).join());
 
-describe("locations", { concurrency: true }, () => {
-  test("fill an order from the first location that has everything, or else from several in turn", async (t) => {
+describe("stock at several locations", { concurrency: true }, () => {
+  test("an order takes its units from the first location that has everything, or else from several locations in turn", async (t) => {
     const { ok, refused, where } = await warehouses(t);
     assert.deepEqual(sources(await ok("POST /holds", linesOf({ Shoe: 1, Sock: 1 }))), ["south 1", "south 1"]);
     assert.deepEqual(sources(await ok("POST /orders", linesOf({ Shoe: 1 }))), ["north 1"]);
@@ -57,7 +57,7 @@ describe("locations", { concurrency: true }, () => {
     await refused("location-not-found", "POST /holds", { ...linesOf({ Shoe: 1 }), from: ["west"] });
   });
 
-  test("receive returned units in reverse order of taking, unless the return names a location", async (t) => {
+  test("returned units go back to the location that the order took from last, unless the return names a location", async (t) => {
     const { ok, where } = await warehouses(t);
     const { number } = await ok("POST /orders", linesOf({ Shoe: 7 }));
     await ok(`POST /orders/${number}/return`, { lines: [{ line: 0, quantity: 1 }] });
@@ -74,7 +74,7 @@ describe("locations", { concurrency: true }, () => {
     assert.equal(await where(), "4, north 2+0, south 2+0, damaged 4+0");
   });
 
-  test("transfer all lines or none, and never held units", async (t) => {
+  test("a transfer between locations moves all of its lines or none, and cannot move held units", async (t) => {
     const { ok, refused, where } = await warehouses(t);
     await ok("POST /holds", linesOf({ Sock: 2 }));
     const way = { from: "south", to: "damaged" };
@@ -96,7 +96,7 @@ describe("locations", { concurrency: true }, () => {
     ]);
   });
 
-  test("are in the exports of orders and movements", async (t) => {
+  test("the CSV exports of orders and of stock movements show the locations that units were taken from", async (t) => {
     const { ok, world } = await warehouses(t);
     await ok("POST /orders", linesOf({ Shoe: 6 }));
     const exported = async (table: string) => (await fetch(`${world.url}/${table}?format=csv`)).text();
@@ -107,7 +107,7 @@ describe("locations", { concurrency: true }, () => {
     );
   });
 
-  test("are not renamed by an export's heading, and another market's export is not mistaken for an edit", async (t) => {
+  test("an import refuses an export in which a location's heading was renamed, and warns about an export from another market", async (t) => {
     const [{ world }, other] = [await warehouses(t), await shopFor(t)];
     const exported = await (await fetch(`${world.url}/stocks?format=csv`)).text();
     const load = (body: string) =>
@@ -128,7 +128,7 @@ describe("locations", { concurrency: true }, () => {
     assert.match(JSON.stringify((await load(foreign)).body), /exported from another market/);
   });
 
-  test("are restocked and counted one by one, and a call without a location means default", async (t) => {
+  test("a restock or stocktake applies to a single location, which is `default` unless the request names another", async (t) => {
     const { ok, refused, where } = await warehouses(t);
     await refused("insufficient-stock", "PATCH /stocks/Shoe", { delta: -1 });
     assert.equal(

@@ -1,4 +1,7 @@
-/** Products over HTTP. Their path is not `/products`, which is what some markets call their items. */
+/**
+ * The HTTP routes for products (groups of variants). The path is `/product-groups`, because some markets already serve
+ * their items at `/products`.
+ */
 
 import { productRow, renderProduct } from "../../../features/items/products.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";

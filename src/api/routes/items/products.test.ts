@@ -13,8 +13,8 @@ async function sneakers(t: Parameters<typeof shopFor>[0]) {
   return { ...shop, buy, names };
 }
 
-describe("a product", { concurrency: true }, () => {
-  test("limits a customer across its variants, in one order and over several, until they give the unit back", async (t) => {
+describe("products (groups of variants)", { concurrency: true }, () => {
+  test("a product's maxPerCustomer counts a customer's units across all its variants and orders, until an order is cancelled", async (t) => {
     const { ok, refused, buy } = await sneakers(t);
     const both = await refused("customer-limit", "POST /orders", {
       ...linesOf({ Air42: 1, Air43: 1 }),
@@ -30,7 +30,7 @@ describe("a product", { concurrency: true }, () => {
     await ok("POST /orders", buy("Air42"));
   });
 
-  test("applies its terms to a variant that joins later, whose earlier orders do not affect the limit", async (t) => {
+  test("a variant that joins a product gets the product's limits, and its earlier orders do not count towards them", async (t) => {
     const { ok, refused, add, buy } = await sneakers(t);
     await add("Air44", { quantity: 5, maxPerOrder: 3 });
     const early = await ok("POST /orders", buy("Air44"));
@@ -49,7 +49,7 @@ describe("a product", { concurrency: true }, () => {
     await ok("POST /orders", buy("Air44"));
   });
 
-  test("lists its variants, and its retirement and sale dates apply to all of them", async (t) => {
+  test("retiring a product or setting its sale dates applies to all of its variants", async (t) => {
     const { ok, refused, buy, names } = await sneakers(t);
     await ok("POST /orders", buy("Air43"));
     assert.deepEqual(await names("product=air"), ["Air42", "Air43"]);
@@ -70,7 +70,7 @@ describe("a product", { concurrency: true }, () => {
     await refused("product-not-found", "PATCH /product-groups/Boot", terms);
   });
 
-  test("resets its per-customer counts once its last variant has left", async (t) => {
+  test("a product's per-customer purchase counts are reset once its last variant has left it", async (t) => {
     const { ok, buy } = await sneakers(t);
     await ok("POST /orders", buy("Air42"));
     await ok("PATCH /product-groups/Air", { maxPerCustomer: null });
@@ -81,7 +81,7 @@ describe("a product", { concurrency: true }, () => {
   });
 });
 
-test("commands for products, uses, locations and baskets never reach the log of a market with older rules", async (t) => {
+test("under rules version 6, requests that involve products, bundles, locations or editing a hold's lines get 503", async (t) => {
   const { send } = await shopFor(t, { rules: 6 });
   const item = { name: "New", priceMinor: 1, quantity: 1 };
   const order = { name: "FishCo", quantity: 1, split: false };

@@ -22,9 +22,9 @@ const messages: Readonly<Record<Range, string>> = {
   items: `A market has at most ${formatCount(itemsMax)} items, retired ones included. Rename a retired item and use it again, or begin a new market.`,
   locations: `A market has at most ${locationsMax} locations. Use one that exists.`,
   variants: `A product has at most ${formatCount(variantsPerProduct)} variants. Split it into several products.`,
-  parts: `An order or hold has at most ${formatCount(partsPerOrder)} parts: one for each line, used item and location. Split it into smaller ones.`,
+  parts: `An order or hold has at most ${formatCount(partsPerOrder)} parts, counting one for each combination of line, bundle component and location. Split it into smaller ones.`,
   lines: `A hold has at most ${linesPerOrder} lines, and units at another price take a line of their own. Make a second hold.`,
-  returns: `The returns of one order have at most ${formatCount(requestLimits.returnedPartsPerOrder)} parts: one for each line, used item and location. Cancel the order to take back the rest, or restock the units.`,
+  returns: `The returns of one order have at most ${formatCount(requestLimits.returnedPartsPerOrder)} parts, counting one for each combination of line, bundle component and location. Cancel the order to take back the rest, or restock the units.`,
   "the number of customers":
     `The market counts purchases for at most ${formatCount(purchaseCountsMax)} pairs of a customer and an item with maxPerCustomer. ` +
     "Its operator can retire the items of past sales, or remove their maxPerCustomer; new customers can buy a second later.",
@@ -33,6 +33,6 @@ const messages: Readonly<Record<Range, string>> = {
 };
 
 export function rangeMessage(what: Range): string {
-  // A replica of a newer version may know other ranges.
+  // A replica of a newer version may name a limit that this front-end does not know.
   return messages[what] ?? `${what} would be out of range.`;
 }

@@ -8,7 +8,10 @@ import type { Views } from "../../http/writes/change-context.ts";
 import { shortenText } from "../../spreadsheets/cells/fitted-text.ts";
 import { rangeMessage } from "./range-refusals.ts";
 
-/** A change of an item has no `line`. */
+/**
+ * The error fields that identify an item. `line` is absent if the request was a change of the item rather than an
+ * order.
+ */
 export const itemFacts = { name: string, line: optional(integer) };
 export const quantityFacts = { requested: integer, available: integer };
 
@@ -18,7 +21,7 @@ export const productFacts = {
 
 export const quote = (name: string): string => JSON.stringify(name);
 
-/** Shortens and quotes a name for a message that has several names, or long advice. The refusal's fields have the whole names. */
+/** Shortens and quotes a name, for error messages that are long already. The error's JSON fields keep the full name. */
 const quoteShort = (name: string): string => quote(shortenText(name, 40));
 
 function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock" }>): string {
@@ -27,7 +30,7 @@ function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock
     locations === undefined
       ? ""
       : ` at ${locations.slice(0, 5).map(quoteShort).join(", ")}${locations.length > 5 ? ", …" : ""}`;
-  // Without a line, an operator is lowering the stock or has counted it.
+  // A refusal without an order line comes from an operator who lowers the stock or enters a stocktake.
   if (line === undefined)
     return `The stock of ${quoteShort(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these with "restock": false, which writes their units off. To write off only some, pause offers to waiting lists, release the holds, and count again. If they are committed to orders, record the parcels that have left, or cancel orders with "restock": false.${where && " If they are elsewhere, name their location."}`;
   const item = usedBy === undefined ? quote(name) : `${quote(name)}, which ${quote(usedBy)} uses,`;
@@ -71,7 +74,7 @@ export const itemRefusals: Views["refusals"] = {
     meaning: "An item would both use others and be used.",
     facts: { name: string },
     message: ({ name }) =>
-      `${quote(name)} cannot both use other items and be used. Name the items that have the stock directly.`,
+      `${quote(name)} cannot both use other items and be used by one, because bundles cannot be nested. In uses, list the items that hold the stock directly.`,
   },
   "uses-repeated": {
     status: 422,
@@ -84,7 +87,7 @@ export const itemRefusals: Views["refusals"] = {
     meaning: "The item would have more units than the market's rules allow.",
     facts: { ...itemFacts, ...quantityFacts, ...productFacts },
     message: ({ name, product = name, requested, available }) =>
-      `${requested} of ${quote(product)} are more than the market's rules allow at present: ${available} at most.`,
+      `${requested} units of ${quote(product)} are too many: the limit per order or the item's maximum stock allows ${available} at most.`,
   },
   "stock-changed": {
     status: 409,

@@ -1,4 +1,4 @@
-/** How items appear in replies. */
+/** The schemas of items in HTTP replies. */
 import { describe } from "../../http/schemas/reader.ts";
 import {
   array,

@@ -10,8 +10,8 @@ async function concert(t: Parameters<typeof shopFor>[0]) {
   return { ...shop, left: () => shop.quantities("Hall", "Adult", "Family") };
 }
 
-describe("items that use another item's stock", { concurrency: true }, () => {
-  test("are limited by the shared stock and their own across all lines, and a refusal names the item that ran out", async (t) => {
+describe("bundles (items that use another item's stock)", { concurrency: true }, () => {
+  test("an order for bundles is limited by both the shared stock and their own, and a refusal names the item that ran out", async (t) => {
     const { ok, refused, left } = await concert(t);
     assert.deepEqual(await left(), [10, 10, 2]);
     const short = await refused("insufficient-stock", "POST /orders", linesOf({ Adult: 3, Family: 2 }));
@@ -33,7 +33,7 @@ describe("items that use another item's stock", { concurrency: true }, () => {
     );
   });
 
-  test("return the units that they originally took, even if their uses have changed since", async (t) => {
+  test("returning a bundle restocks the items that it originally took, even if its `uses` have changed since", async (t) => {
     const { ok, add, left, quantities } = await concert(t);
     const { number } = await ok("POST /orders", linesOf({ Family: 2, Adult: 1 }));
     await add("Tent", { quantity: 50 });
@@ -54,7 +54,7 @@ describe("items that use another item's stock", { concurrency: true }, () => {
     assert.deepEqual([await left(), await sold(), await quantities("Tent")], [[10, 10, 2], [0, 0, 0], [50]]);
   });
 
-  test("cannot be nested, and cannot be restocked if they have no stock of their own", async (t) => {
+  test("a bundle cannot use another bundle, and cannot be restocked if it has no stock of its own", async (t) => {
     const { ok, refused } = await concert(t);
     await refused("uses-nested", "POST /stocks", { name: "Two", priceMinor: 1, uses: [{ name: "Adult" }] });
     await refused("uses-nested", "PATCH /stocks/Hall", { uses: [{ name: "FishCo" }] });
@@ -68,7 +68,7 @@ describe("items that use another item's stock", { concurrency: true }, () => {
     await refused("insufficient-stock", "POST /orders", linesOf({ Adult: 1 }));
   });
 
-  test("are not modified when another item with the same shared stock is sold", async (t) => {
+  test("selling a bundle records stock movements only for it and its component, not for other bundles that share the stock", async (t) => {
     const { ok, world } = await concert(t);
     await ok("POST /orders", linesOf({ Adult: 1 }));
     const [{ stock }] = await ok(`GET /changes?after=${world.market.position - 1}`);

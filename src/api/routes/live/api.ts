@@ -1,4 +1,4 @@
-/** Live stock over HTTP, as server-sent events. */
+/** `GET /live`: streams the stock of an item or product to browsers, as server-sent events. */
 
 import { stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";

@@ -1,24 +1,41 @@
-/** The limits of live stock in one front-end. */
+/** The limits on the live stock streams (`GET /live`) of one front-end. */
 export const liveLimits = {
   /** Maximum share of the front-end's connections for live streams; more get 503. The rest is reserved for orders. */
   connectionShare: 3 / 4,
   /** Maximum number of distinct items and products being watched. A request for another gets 503. */
   streams: 2_000,
-  /** Changes within this time are joined into one event. */
+  /** Stock changes within this interval are combined into one event. */
   updateMs: 250,
   /** Maximum number of items read per second for updates. If more need reading, updates become less frequent. */
   itemsPerSecond: 20_000,
-  /** Streams that are read at once. The others wait, so that replicas have room for other reads. */
+  /**
+   * Maximum number of streams whose stock is read at once. The others wait, so that replicas can also serve other
+   * reads.
+   */
   concurrentReads: 32,
-  /** A stream is stale if a leader or a read does not answer within this, which outlasts a change of leader. */
+  /**
+   * A stream is marked stale if the leader or a read does not answer within this time, which is longer than a change of
+   * leader.
+   */
   staleAfterMs: 2_000,
-  /** The front-end writes to pages for `sliceMs`, and then leaves `pauseMs` to other requests. */
+  /**
+   * The front-end writes events to browsers for at most `sliceMs` at a time, and then serves other requests for
+   * `pauseMs`.
+   */
   sliceMs: 2,
   pauseMs: 2,
-  /** A page is sent an SSE comment after this much silence, long before a proxy or the front-end considers it idle. */
+  /**
+   * After this much silence a browser is sent an SSE comment, long before a proxy or the front-end would close it as
+   * idle.
+   */
   heartbeatMs: 15_000,
-  /** How often all pages are checked for their access, for silence, and for unread events. */
+  /**
+   * How often every connection is checked: whether it is still permitted, needs a heartbeat, or has stopped reading.
+   */
   checkMs: 1_000,
-  /** Each browser is told a random delay in this range for reconnecting, so that not all come at once. */
+  /**
+   * Each browser is told to wait a random time in this range before reconnecting, so that they do not all return at
+   * once.
+   */
   reconnectMs: { least: 1_000, most: 5_000 },
 } as const;

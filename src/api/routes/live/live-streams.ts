@@ -1,9 +1,11 @@
 /**
- * The streams of a front-end: one for each item or product that pages watch, however many they are.
+ * Manages a front-end's live stock streams. There is one stream for each watched item or product, shared by all the
+ * browser pages that watch it.
  *
- * A *round* finds a position that includes every acknowledged change, and reads the streams that may be older. Under a
- * lease the cache's invalidations tell which these are, so a stream that does not change costs no message. Without one,
- * the leader gives one barrier for all streams. No read accepts a state older than the stream's last one.
+ * Streams are updated in *rounds*. A round finds a position that includes every acknowledged change, and rereads the
+ * streams whose data may be older than that. While the front-end has a lease, the cache's invalidations show which
+ * streams those are, so an unchanged stream costs no message. Without a lease, one read barrier from the leader serves
+ * all streams. A stream never goes back to an older state than it has shown.
  */
 
 import { type Position, position } from "../../../lib/units.ts";
@@ -21,7 +23,10 @@ interface Stream {
   readonly key: string;
   readonly subject: WatchTarget;
   readonly pages: Set<Page>;
-  /** The pages that wait for their first event, each with the number of the last round that began before it came. */
+  /**
+   * The browser pages that wait for their first event, each with the number of the last round that began before it
+   * connected.
+   */
   readonly joining: Map<Page, number>;
   stock: Stock | undefined;
   /** The position of the newest state that was read for this stream. */
@@ -69,9 +74,10 @@ export class LiveStreams implements BackgroundHooks {
     this.#pagesMax = Math.floor(context.connectionsMax * liveLimits.connectionShare);
   }
 
-  /** Answers the request with the subject's events, or with an error. */
+  /** Subscribes the request to the stock events of an item or product, or answers it with an error. */
   watch(http: NodeHttpContext, subject: WatchTarget): void {
-    // The connection is closed after a refusal too: the page would otherwise keep the connection that it was denied.
+    // Close the connection after a refusal too. Otherwise a refused browser would still occupy one of the limited
+    // connections.
     http.response.setHeader("Connection", "close");
     const key = `${subject.isPublic} ${subject.kind} ${foldName(subject.name)}`;
     const refusal = this.#refusal(key);
@@ -81,7 +87,7 @@ export class LiveStreams implements BackgroundHooks {
     stream.pages.add(page);
     stream.joining.set(page, this.#rounds);
     this.#hasNewPages = true;
-    // Wakes a resting front-end's timer.
+    // Wake the front-end's timer, which may be idle, so that the first event is sent promptly.
     return this.#context.replicas.requestFlush();
   }
 
@@ -144,7 +150,10 @@ export class LiveStreams implements BackgroundHooks {
     if (stream.pages.size === 0) this.#streams.delete(stream.key);
   }
 
-  /** Runs one round. Unless `isUpdate` is set, it only serves newly connected pages, and rereads no stream. */
+  /**
+   * Runs one round of stock updates. Unless `isUpdate` is set, it only serves new subscribers, and rereads no existing
+   * stream.
+   */
   async #round(isUpdate: boolean): Promise<void> {
     const { lease, barriers, now } = this.#context;
     this.#isInRound = true;
@@ -158,7 +167,8 @@ export class LiveStreams implements BackgroundHooks {
         barriers.getPosition(startedMs + liveLimits.staleAfterMs, begin(false)),
       );
     });
-    // Read the oldest streams first, so that any that this round has no time for come first in the next.
+    // Read the most outdated streams first, so that those for which this round has no time come first in the next
+    // round.
     const queue = outdated.sort((a, b) => (a.stock?.oldest ?? 0) - (b.stock?.oldest ?? 0)).values();
     const deadlineMs = now() + liveLimits.staleAfterMs;
     const readQueued = async (): Promise<void> => {
@@ -171,7 +181,10 @@ export class LiveStreams implements BackgroundHooks {
     this.#updateAtMs = startedMs + Math.max(liveLimits.updateMs, (items * 1_000) / liveLimits.itemsPerSecond);
   }
 
-  /** Serves the streams that need not be read for a round at this position, and returns those to be read. */
+  /**
+   * Publishes the streams whose stock is known to be current at position `at`, and returns the streams that must be
+   * reread.
+   */
   #showUnchanged(at: Position | undefined, isLeased: boolean, isUpdate: boolean): Stream[] {
     const { lease } = this.#context;
     const outdated: Stream[] = [];
@@ -221,7 +234,8 @@ export class LiveStreams implements BackgroundHooks {
   #finish(stream: Stream): void {
     for (const page of this.#takeJoining(stream))
       this.#pages.refuse(page, notFound(stream.subject), this.#headers(page, stream.atLeast, false));
-    // Pages that came during the round remain: the subject may have been created before they came.
+    // Subscribers who connected during this round keep waiting: the item may have been created just before they
+    // connected.
     stream.stock = undefined;
     this.#publish(stream, lastEvent);
   }
@@ -231,7 +245,10 @@ export class LiveStreams implements BackgroundHooks {
     for (const page of stream.pages) this.#pages.update(page);
   }
 
-  /** Takes the pages that connected before this round began. The round's result includes every change that they can know of. */
+  /**
+   * Removes and returns the waiting subscribers who connected before this round began. Only for them is the round's
+   * result sure to include every change that they may already know of.
+   */
   #takeJoining({ joining }: Stream): readonly Page[] {
     const pages: Page[] = [];
     for (const [page, round] of joining) {

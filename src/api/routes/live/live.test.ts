@@ -39,12 +39,12 @@ async function shopWithRare(t: TestContext, options?: WorldOptions) {
   };
 }
 
-describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
+describe("the live stock stream (GET /live)", { concurrency: true, timeout: 60_000 }, () => {
   for (const [how, options] of [
     ["with a lease", leased],
     ["without a lease", {}],
   ] as const) {
-    test(`follows an item's orders and holds, ${how}`, async (t) => {
+    test(`the stream sends a new event when the watched item is ordered or held, ${how}`, async (t) => {
       const { watch, buy, ok } = await shopWithRare(t, options);
       const page = await watch("name=rare");
       assert.deepEqual(await page.next(), stockOf("Rare", 5));
@@ -56,7 +56,7 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
       assert.deepEqual(await page.next(), stockOf("Rare", 1, 3));
     });
 
-    test(`counts the units and holds of the items that an item uses, ${how}`, async (t) => {
+    test(`a bundle's stream reflects the stock and the holds of its components, ${how}`, async (t) => {
       const { watch, buy, ok, add } = await shopWithRare(t, options);
       await add("Pair", { uses: [{ name: "Rare", units: 2 }] });
       await add("Signed", { quantity: 2, uses: [{ name: "Rare" }] });
@@ -69,9 +69,9 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
       assert.deepEqual(await signed.next(), stockOf("Signed", 1, 1));
     });
 
-    test(`follows the variants of a product as they come and go, ${how}`, async (t) => {
+    test(`a product's stream follows its variants as they are added and retired, ${how}`, async (t) => {
       const { world, watch, buy, ok, add, refused } = await shopWithRare(t, options);
-      // Each row needs a read of its own.
+      // Limit each reply to one row, so that a product's variants take several reads.
       world.market.rowsMax = 1;
       const variant = (size: string, available: number) => {
         return { name: `Air${size}`, available, held: 0, options: { size } };
@@ -95,7 +95,7 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
     });
   }
 
-  test("shows a retired item as unavailable, and ends when the item is renamed", async (t) => {
+  test("the stream shows a retired item as having 0 units, and ends when the item is renamed", async (t) => {
     const { watch, ok, refused, untilMetric } = await shopWithRare(t, leased);
     const page = await watch("name=Rare");
     await ok("PATCH /stocks/Rare", { retired: true });
@@ -106,7 +106,7 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
     await untilMetric("streams", 0);
   });
 
-  test("shares one read among all pages, ignores changes of other items, and drops disconnected pages", async (t) => {
+  test("all browsers that watch the same item share one read, and changes of other items cause no read", async (t) => {
     const { watch, buy, metric, untilMetric, leader } = await shopWithRare(t, leased);
     while (leader.leases.acknowledgements === 0) await buy("FishCo");
     const pages = await Promise.all(["Rare", "rare", "RARE"].map((name) => watch(`name=${name}`)));
@@ -121,7 +121,7 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
     assert.equal(metric("pages"), 0);
   });
 
-  test("never shows the older state of a replica that is behind", async (t) => {
+  test("the stream never goes back to older stock figures from a lagging replica", async (t) => {
     const { world, watch, buy } = await shopWithRare(t, { replicas: 2 });
     const { market, replicas } = world;
     const page = await watch("name=Rare");
@@ -136,7 +136,7 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
     }
   });
 
-  test("ends for anonymous callers once the market requires keys, and for a key when it is revoked", async (t) => {
+  test("an anonymous caller's stream ends when the market becomes private, and an API key's stream ends when the key is revoked", async (t) => {
     const { world, watch, refused, send } = await shopWithRare(t, leased);
     const [kept, revoked] = [await addKey(world, "checkout"), await addKey(world, "read")];
     const [stranger, ofKept, ofRevoked] = [
@@ -154,7 +154,7 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
     await revoking;
   });
 
-  test("has the headers that browsers and proxies need, also for HEAD", async (t) => {
+  test("the stream's reply has CORS, no-store and no-buffering headers, and a HEAD request gets no body", async (t) => {
     const origin = "https://shop.example";
     const { world, watch } = await shopWithRare(t, { allowedOrigins: [origin] });
     assert.partialDeepStrictEqual((await watch("name=Rare", { origin })).reply.headers, {
@@ -169,13 +169,13 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
     assert.match(await head("Nothing"), /^HTTP\/1.1 404 /);
   });
 
-  test("needs either a name or a product", async (t) => {
+  test("GET /live answers 400 unless it has exactly one of the parameters `name` and `product`", async (t) => {
     const { refused } = await shopWithRare(t);
     for (const query of ["", "name=", "name=Rare&product=Air", "name=Rare&name=FishCo", "item=Rare"])
       await refused("malformed", `GET /live?${query}`);
   });
 
-  test("gives up the path /live if the market uses that word for its items", async (t) => {
+  test("if a market serves its items at /live, the stream is still available at /api/-/live", async (t) => {
     const { world, ok } = await shopFor(t, { config: { market: { ...stocks, resource: "live" } } });
     assert.equal((await ok("GET /live?limit=1")).length, 1);
     const page = await openPage(`${world.url}/api/-/live?name=FishCo`);

@@ -14,7 +14,7 @@ import { eventOf, OpenPages, type Page } from "./open-pages.ts";
 
 const request = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
 
-/** Opens one page, and sends its first event. The test controls the clock. */
+/** Connects one client to a live stream, and sends it the first event. The test controls the clock. */
 async function onePage(t: TestContext) {
   let nowMs = 0;
   const now = (): number => nowMs;
@@ -59,7 +59,7 @@ async function onePage(t: TestContext) {
       nowMs += ms;
       pages.tick(nowMs);
     },
-    /** Stops reading, and publishes more than the operating system's buffers take. */
+    /** Stops the client's reading, and publishes an event larger than the operating system's socket buffers. */
     async block(): Promise<void> {
       socket.pause();
       await publish(new Uint8Array(32 * 1024 * 1024));
@@ -67,14 +67,14 @@ async function onePage(t: TestContext) {
   };
 }
 
-describe("an open page", { concurrency: true }, () => {
-  test("receives a heartbeat comment after a period without events", async (t) => {
+describe("a browser's connection to a live stock stream", { concurrency: true }, () => {
+  test("a stream's client receives an SSE comment as a heartbeat after a period without events", async (t) => {
     const { pass, received } = await onePage(t);
     pass(liveLimits.heartbeatMs);
     await received("data: first\n\n\r\n3\r\n:\n\n");
   });
 
-  test("that reads slowly skips to the newest event", async (t) => {
+  test("a client that reads its stream slowly skips intermediate events and gets the newest one", async (t) => {
     const { response, socket, pass, received, publish, block } = await onePage(t);
     await block();
     for (const text of ["skipped", "newest"]) await publish(eventOf(text));
@@ -84,7 +84,7 @@ describe("an open page", { concurrency: true }, () => {
     await received("\0\r\ne\r\ndata: newest\n\n");
   });
 
-  test("that does not read is closed", async (t) => {
+  test("a client that stops reading its stream is disconnected after a timeout", async (t) => {
     const { pages, pass, block } = await onePage(t);
     await block();
     pass(httpLimits.unreadReplyMs - liveLimits.checkMs);
@@ -93,14 +93,14 @@ describe("an open page", { concurrency: true }, () => {
     assert.deepEqual([pages.size, pages.counts.dropped], [0, 1]);
   });
 
-  test("is closed when its token expires", async (t) => {
+  test("a stream's connection is closed when the client's token expires", async (t) => {
     const { socket, caller, pass } = await onePage(t);
     caller.expiresMs = Date.now();
     pass(liveLimits.checkMs);
     await once(socket, "close");
   });
 
-  test("is closed if it sends a further request", async (t) => {
+  test("a stream's connection is closed if the client sends another request on it", async (t) => {
     const { pages, socket } = await onePage(t);
     socket.write(request);
     await until("the page to be closed", () => pages.size === 0);

@@ -1,6 +1,7 @@
 /**
- * The connections of pages that watch live stock. A write costs a system call, so ten thousand of them are spread over
- * short slices of time. Each page gets the event that is the newest when its turn comes, and no page has a queue.
+ * Manages the connections of the browser pages that watch live stock. Each write costs a system call, so writes to
+ * thousands of connections are spread over short time slices. A connection has no queue of events: when its turn comes,
+ * it is sent only the newest one.
  */
 
 import { randomInt } from "node:crypto";
@@ -14,7 +15,7 @@ import { liveLimits } from "./limits.ts";
 
 export const eventStreamType = "text/event-stream";
 
-/** The source of a stream's events. All pages of a stream are sent the same bytes. */
+/** Provides a stream's newest event. All connections that watch the stream are sent the same bytes. */
 export interface PageEventSource {
   readonly event: Uint8Array;
 }
@@ -25,7 +26,7 @@ export interface Page {
   /** Who may see the events. A stream that may include hidden items ends for anonymous callers once the market requires keys. */
   readonly allow: AccessRule;
   readonly onClosed: (page: Page) => void;
-  /** The reply's own headers, from `begin` until they are sent. */
+  /** The response headers to send. Set by `begin`, and cleared once they are written. */
   headers: string[] | undefined;
   sent: Uint8Array | undefined;
   writtenMs: number;
@@ -33,18 +34,24 @@ export interface Page {
 
 export const eventOf = (json: string): Uint8Array => Buffer.from(`data: ${json}\n\n`);
 
-/** A page is closed after this event. */
+/** The event that ends a stream: the connection is closed after it is sent. */
 export const lastEvent = eventOf('{"items":[]}');
 
 const heartbeat = Buffer.from(":\n\n");
 
 export class OpenPages {
   readonly counts = { events: 0, dropped: 0 };
-  /** While set, a stream ends once it was sent an event. A browser then reconnects, which it would not after a 503. */
+  /**
+   * While set, each stream is ended once it has been sent an event. A browser then reconnects, which it would not after
+   * a 503.
+   */
   endsStreams = false;
   readonly #now: () => number;
   readonly #pages = new Set<Page>();
-  /** Pages that wait for their turn. Those that have nothing to show yet go first. */
+  /**
+   * The connections waiting to be written to: those that need their first event, which go first, and those that need an
+   * update.
+   */
   readonly #beginning = new Set<Page>();
   readonly #due = new Set<Page>();
   #isWriting = false;
@@ -58,7 +65,10 @@ export class OpenPages {
     return this.#pages.size;
   }
 
-  /** Nothing is sent until `begin` or `refuse`. `onClosed` is called once, whoever closes the page. */
+  /**
+   * Registers a connection. Nothing is sent until `begin` or `refuse`. `onClosed` is called once, whichever side closes
+   * it.
+   */
   add(http: NodeHttpContext, source: PageEventSource, onClosed: Page["onClosed"]): Page {
     const allow = isPublicCaller(http.caller) ? visitors : allowStaff;
     const page: Page = {
@@ -73,7 +83,7 @@ export class OpenPages {
     this.#pages.add(page);
     const { socket } = http.request;
     const drop = (): void => this.#drop(page);
-    // Further requests would pile up behind a reply that never ends.
+    // Also drop the connection if it sends more data: further requests would pile up behind a reply that never ends.
     socket.on("close", drop).on(clientEndedEvent, drop).on("data", drop);
     return page;
   }
@@ -83,12 +93,12 @@ export class OpenPages {
     this.#enqueue(this.#beginning, page);
   }
 
-  /** Answers a page with an error. Nothing may have been sent to it yet. */
+  /** Answers a connection with an error instead of a stream. Only valid before anything has been sent on it. */
   refuse(page: Page, why: Problem, headers?: string[]): void {
     if (this.#remove(page)) respondProblem(page.http, why, headers);
   }
 
-  /** The page's source has a new event. */
+  /** Schedules a write to this connection, because its stream has a new event or it needs a heartbeat. */
   update(page: Page): void {
     if (page.sent !== undefined) this.#enqueue(this.#due, page);
   }
@@ -107,7 +117,7 @@ export class OpenPages {
     }
   }
 
-  /** Ends all streams. Pages that have not been sent anything yet receive the error `why`. */
+  /** Ends all streams. Connections that have not been sent anything yet receive the error `why`. */
   close(why: Problem): void {
     for (const page of this.#pages) {
       if (page.sent === undefined) this.refuse(page, why);
@@ -146,8 +156,8 @@ export class OpenPages {
       const lacking = caller.lacks(page.allow);
       if (lacking !== undefined) return this.refuse(page, lacking);
     }
-    // Without this, Node would put off the system call until the slice has ended. `response.cork` would make
-    // several for one chunk.
+    // Cork the socket by hand. Otherwise Node would put off the system call until the time slice has ended.
+    // `response.cork` would make several system calls for one chunk.
     request.socket.cork();
     if (headers !== undefined) writeHead(http, headers);
     const isNew = page.sent !== source.event;
@@ -184,7 +194,7 @@ export class OpenPages {
   }
 }
 
-/** Whether the operating system has not taken all of the last write. */
+/** Whether part of the last write is still waiting for the operating system, because the client is not reading. */
 const isBlocked = ({ http }: Page): boolean => http.response.writableLength > 0;
 
 function mayWatch({ http: { caller }, allow }: Page): boolean {
@@ -192,10 +202,13 @@ function mayWatch({ http: { caller }, allow }: Page): boolean {
   return caller.lacks(allow) === undefined && (expiresMs === undefined || Date.now() < expiresMs);
 }
 
-/** The body is chunked although it ends with the connection: Python's `iter_lines` would wait for a full buffer otherwise. */
+/**
+ * Writes the stream's response headers and reconnect delay. The body uses chunked encoding although closing the
+ * connection would delimit it, because Python's `iter_lines` would otherwise wait for a full buffer.
+ */
 function writeHead({ response, metrics, route, startedMs, now }: NodeHttpContext, headers: string[]): void {
   countDuration(metrics, route, now() - startedMs);
-  // nginx would collect events until its buffer is full.
+  // Without `x-accel-buffering: no`, nginx would hold events back until its buffer is full.
   headers.push("cache-control", cacheControl, "content-type", eventStreamType, "x-accel-buffering", "no");
   response.writeHead(200, headers);
   const { least, most } = liveLimits.reconnectMs;

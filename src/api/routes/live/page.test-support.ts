@@ -1,4 +1,4 @@
-/** A page that watches live stock, for tests. */
+/** A test client that watches a live stock stream, as a browser page would. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type ClientRequest, get, type IncomingMessage } from "node:http";
@@ -11,9 +11,9 @@ export interface LiveEvent {
 
 export interface TestPage {
   readonly reply: IncomingMessage;
-  /** The next event. Undefined: the stream has ended. */
+  /** Resolves to the next event, or to undefined if the stream has ended. */
   next(): Promise<LiveEvent | undefined>;
-  /** Skips events until this one. */
+  /** Skips events until one equals `event`. Fails if the stream ends first. */
   until(event: LiveEvent): Promise<void>;
   close(): void;
 }
@@ -28,7 +28,7 @@ async function* eventsOf(reply: IncomingMessage): AsyncGenerator<LiveEvent, unde
   return undefined;
 }
 
-/** The reply must be a stream. */
+/** Waits for the response to a request, asserts that it is an event stream, and returns a client that reads it. */
 export async function pageOf(request: ClientRequest): Promise<TestPage> {
   const [reply] = (await once(request, "response")) as [IncomingMessage];
   assert.deepEqual([reply.statusCode, reply.headers["content-type"]], [200, "text/event-stream"]);
@@ -48,7 +48,7 @@ export async function pageOf(request: ClientRequest): Promise<TestPage> {
 export const openPage = (url: string, headers: Record<string, string> = {}): Promise<TestPage> =>
   pageOf(get(url, { agent: false, headers }));
 
-/** The event of one item. */
+/** Builds the expected stock event for a single item. */
 export const stockOf = (name: string, available: number, held = 0): LiveEvent => ({
   items: [{ name, available, held }],
 });

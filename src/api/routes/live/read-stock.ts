@@ -1,4 +1,7 @@
-/** Reads the stock that a stream shows. It uses only item queries, which catalogs answer without involving the leader. */
+/**
+ * Reads the stock figures for a live stream. It uses only item queries, which catalogs answer without involving the
+ * leader.
+ */
 
 import { present } from "../../../lib/assert.ts";
 import type { ItemId, Position } from "../../../lib/units.ts";
@@ -10,25 +13,25 @@ import type { ItemQuery } from "../../../protocol/reads/read-request.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import type { ReadResult, ReplicaClient } from "../../http/services/replica-client.ts";
 
-/** The item or product that a page watches. */
+/** The item or product whose stock a browser watches. */
 export interface WatchTarget {
   readonly kind: "item" | "product";
   readonly name: string;
-  /** Hidden items are left out. */
+  /** Whether the viewer is a buyer or a stranger, for whom hidden items are left out. */
   readonly isPublic: boolean;
 }
 
 export interface Stock {
-  /** The JSON of the event's `items`. Undefined: there are none. */
+  /** The JSON for the event's `items`, or undefined if no visible item matches. */
   readonly items: string | undefined;
   /** The items whose changes invalidate this result. */
   readonly dependencies: readonly ItemId[];
-  /** The positions of the first and the last read, because the result may take several reads. */
+  /** The positions at which the first and the last read were answered. One result may take several reads. */
   readonly oldest: Position;
   readonly newest: Position;
 }
 
-/** Reads states that include `atLeast`. Undefined: no process answered by the deadline. */
+/** Reads the stock of an item or product, at position `atLeast` or later. Resolves to undefined on a timeout. */
 export async function readStock(
   replicas: Pick<ReplicaClient, "ask">,
   { kind, name, isPublic }: WatchTarget,
@@ -37,7 +40,7 @@ export async function readStock(
 ): Promise<Stock | undefined> {
   let oldest: Position | undefined;
   let newest = atLeast;
-  /** `queryAfter` asks for the rows that the earlier answers had no room for. */
+  /** Reads all pages of a query. `queryAfter` builds the query for the next page from the rows read so far. */
   const readAll = async (queryAfter: (rows: readonly ItemRow[]) => ItemQuery) => {
     const rows: ItemRow[] = [];
     for (;;) {
@@ -88,7 +91,10 @@ export async function readStock(
   };
 }
 
-/** `held` is how many more could be bought if all holds were released, including those of the items that it uses. */
+/**
+ * Builds an item's entry in a stock event. `held` is how many more units could be bought if all holds were released,
+ * including holds on a bundle's components.
+ */
 function toEventItem(row: ItemRow, usedById: ReadonlyMap<ItemId, ItemRow>): object {
   const product = row.links?.product;
   const stocks = stocksTaken(row).map(({ id, units }) => {

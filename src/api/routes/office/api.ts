@@ -10,7 +10,9 @@ import { problem } from "../../http/request/problem.ts";
 import { route } from "../../http/route.ts";
 import { string } from "../../http/schemas/replies.ts";
 
-/** scripts/pages.ts builds this file. It embeds its own content security policy, except for directives that need a header. */
+/**
+ * The back office's HTML, built by scripts/pages.ts. It embeds its content security policy, except what needs a header.
+ */
 const pageFile = new URL("dist/office.html", programFolder);
 const pageHeaders = ["content-security-policy", "frame-ancestors 'none'", "referrer-policy", "no-referrer"];
 const notBuilt = problem("not-found", "The back office is not installed. In a checkout, run `npm ci`.");

@@ -18,8 +18,8 @@ async function withHold(t: TestContext, more: object = {}) {
   return { ...shop, hold, pay };
 }
 
-describe("adjustments", { concurrency: true }, () => {
-  test("are included in the grand total, which a cancellation refunds", async (t) => {
+describe("adjustments (shipping charges, discounts, fees and taxes)", { concurrency: true }, () => {
+  test("an order's adjustments are included in its grand total, which a cancellation refunds in full", async (t) => {
     const { ok } = await withHold(t);
     const amounts = { adjustments, totalMinor: 2500, grandTotalMinor: 1740 };
     assert.partialDeepStrictEqual(await ok("POST /orders", { ...hoodie, adjustments }), amounts);
@@ -33,7 +33,7 @@ describe("adjustments", { concurrency: true }, () => {
     assert.equal(plain.data.adjustments, undefined);
   });
 
-  test("that are invalid neither take units nor settle a payment", async (t) => {
+  test("an order or payment with invalid adjustments is refused, and takes no units", async (t) => {
     const { ok, refused, pay, quantities } = await withHold(t);
     for (const wrong of [
       { kind: "discount", amountMinor: -2501 },
@@ -48,7 +48,7 @@ describe("adjustments", { concurrency: true }, () => {
     assert.equal((await ok(...pay({ adjustments }))).grandTotalMinor, 1740);
   });
 
-  test("sent with a late payment are stored on its order, and a retry does not change them", async (t) => {
+  test("adjustments sent with a late payment are stored on its order, and repeating the payment does not change them", async (t) => {
     const { ok, refused, pay, world } = await withHold(t);
     world.market.tick(2);
     const wrong = pay({ reference: "pay-0", adjustments, grandTotalMinor: 2500 });
@@ -58,7 +58,7 @@ describe("adjustments", { concurrency: true }, () => {
     assert.deepEqual(await ok(...pay({ adjustments: [{ kind: "discount", amountMinor: -9999 }] })), order);
   });
 
-  test("cannot be set by anonymous callers in a market with a token", async (t) => {
+  test("anonymous callers cannot set adjustments in a market that has an operator token", async (t) => {
     const { ok, refused } = await shopFor(t, { token: "a-token-of-the-market" });
     const order = { name: "FishCo", quantity: 1 };
     const discount = { adjustments: [{ kind: "discount", amountMinor: -1 }] };
@@ -69,14 +69,14 @@ describe("adjustments", { concurrency: true }, () => {
 });
 
 describe("the metadata of a hold", { concurrency: true }, () => {
-  test("is copied to its order, where the confirmation's metadata takes precedence", async (t) => {
+  test("a hold's metadata is copied to its order, and the confirmation's metadata overrides keys with the same name", async (t) => {
     const { ok, pay, hold } = await withHold(t, { reference: "cart-7", metadata: { a: "1", b: "2" } });
     assert.deepEqual(hold.metadata, { a: "1", b: "2" });
     const { metadata, holdReference } = await ok(...pay({ metadata: { b: "3", c: "4" } }));
     assert.deepEqual([metadata, holdReference], [{ a: "1", b: "3", c: "4" }, "cart-7"]);
   });
 
-  test("never prevents a payment from creating its order", async (t) => {
+  test("a payment still creates its order if its metadata and the hold's together exceed the limit of 20 keys", async (t) => {
     const full = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`key ${i}`, "x"]));
     const { ok, pay, hold } = await withHold(t, { metadata: full });
     const { metadata } = await ok(...pay({ metadata: { street: "High St" } }));

@@ -21,8 +21,8 @@ async function hoodies(t: TestContext, quantity = 120) {
   return { ...shop, buy, shelf, swap };
 }
 
-describe("shipping", { concurrency: true }, () => {
-  test("prevents a stocktake from putting sold, unshipped units back on sale", async (t) => {
+describe("shipping of orders", { concurrency: true }, () => {
+  test("a stocktake that counts sold but unshipped units does not put them back on sale", async (t) => {
     const { ok, refused, buy, shelf } = await hoodies(t);
     await buy({ M: 116 });
     await ok("PATCH /stocks/M", { onHand: 120, expected: 120 });
@@ -42,7 +42,7 @@ describe("shipping", { concurrency: true }, () => {
     assert.deepEqual(await shelf(), [4, 0, 4]);
   });
 
-  test("can be undone only once, and shipped units are restocked only by a return", async (t) => {
+  test("a fulfillment can be cancelled only once, and shipped units get back into stock only through a return", async (t) => {
     const { ok, refused, buy, shelf } = await hoodies(t, 3);
     await buy({ M: 3 });
     await ok("POST /orders/0/fulfillments");
@@ -58,7 +58,7 @@ describe("shipping", { concurrency: true }, () => {
     assert.deepEqual(await shelf(), [3, 0, 3]);
   });
 
-  test("commits a bundle's components at their locations, regardless of later edits", async (t) => {
+  test("a sold bundle's components stay committed at their location until shipped, even if shipping is turned off for them later", async (t) => {
     const { ok, add, buy, shelf } = await hoodies(t, 1);
     await ok("POST /locations", { name: "north" });
     await ok("PATCH /stocks/M", { location: "north", delta: 2 });
@@ -71,7 +71,7 @@ describe("shipping", { concurrency: true }, () => {
     await ok("PATCH /stocks/M", { location: "north", onHand: 0, expected: 0 });
   });
 
-  test("limits a large order's history to one reply, but still allows shipping or returning the remaining units", async (t) => {
+  test("a large order accepts only a limited number of partial fulfillments and returns, but its remaining units can still be shipped", async (t) => {
     const { ok, refused, add, shelf } = await hoodies(t);
     const uses = Array.from({ length: 9 }, (_, i) => ({ name: `Part${i}`, units: 1 }));
     for (const { name } of uses) await add(name, { quantity: 2_000 });
@@ -92,7 +92,7 @@ describe("shipping", { concurrency: true }, () => {
     assert.deepEqual(await shelf("Part0"), [608, 0, 608]);
   });
 
-  test("shows its units and its order in the export of movements", async (t) => {
+  test("the CSV export of stock movements shows units being committed by an order and shipped by a fulfillment", async (t) => {
     const { ok, buy, world } = await hoodies(t);
     await buy({ M: 3 });
     await ok("POST /orders/0/fulfillments", { lines: units(2) });
@@ -101,7 +101,7 @@ describe("shipping", { concurrency: true }, () => {
     assert.match(exported, /,order-placed,.*,3\r\n.*,order-fulfilled,\d+,M,,0,0,0,.*,-2\r\n$/);
   });
 
-  test("is accounted for in imported stock counts and in exports", async (t) => {
+  test("an imported stock count includes sold but unshipped units, and the export of items lists them separately", async (t) => {
     const { buy, shelf, world } = await hoodies(t);
     const load = async (body: string, query = "") => {
       const init = { method: "POST", headers: { "content-type": "text/csv" }, body };
@@ -127,7 +127,7 @@ describe("shipping", { concurrency: true }, () => {
   });
 });
 
-test("refunds never exceed the payment, and equal it after a cancellation", async (t) => {
+test("an order's refunds never add up to more than was paid, and a cancellation refunds exactly the rest", async (t) => {
   const { ok, refused, buy } = await hoodies(t);
   await buy(
     { M: 2 },
@@ -150,8 +150,8 @@ test("refunds never exceed the payment, and equal it after a cancellation", asyn
   await refused("already-cancelled", "POST /orders/0/refunds", { refundMinor: 1 });
 });
 
-describe("an exchange", { concurrency: true }, () => {
-  test("happens once or not at all, and links both orders", async (t) => {
+describe("exchanges", { concurrency: true }, () => {
+  test("an exchange returns units and places the new order atomically, and each order refers to the other", async (t) => {
     const { ok, refused, buy, shelf, swap } = await hoodies(t, 1);
     const metadata = { address: "1 High St" };
     await buy({ M: 1 }, { metadata, adjustments: [{ kind: "discount", amountMinor: -500 }] });
@@ -176,7 +176,7 @@ describe("an exchange", { concurrency: true }, () => {
     assert.deepEqual(await kinds("/orders/1/history"), ["order-placed"]);
   });
 
-  test("is checked against limits by its net result, including for another customer who receives the units", async (t) => {
+  test("an exchange is checked against purchase limits by its net effect, also when the units go to another customer", async (t) => {
     const { ok, refused, buy, swap } = await hoodies(t);
     await ok("PATCH /product-groups/Hoodie", { maxPerCustomer: 1 });
     await buy({ M: 1 }, { reference: "pay-1", metadata: { address: "1 High St" } });
@@ -189,7 +189,7 @@ describe("an exchange", { concurrency: true }, () => {
     await buy({ M: 1 });
   });
 
-  test("needs a ticket only if it takes more of a sale's units than it returns", async (t) => {
+  test("an exchange needs a waiting-room ticket only if it takes more of a sale's units than it returns", async (t) => {
     const { ok, refused, buy, swap } = await hoodies(t);
     await buy({ M: 1 });
     await buy({ FishCo: 1 });
@@ -199,7 +199,7 @@ describe("an exchange", { concurrency: true }, () => {
     await ok(...swap({ L: 1 }));
   });
 
-  test("bypasses the waiting list only for the units that it returns", async (t) => {
+  test("an exchange can take back the units that it returns, but no further units that a waiting list is waiting for", async (t) => {
     const { ok, refused, buy, swap } = await hoodies(t, 1);
     await buy({ M: 1 });
     await ok("POST /waiting-list", { name: "M", customer: "bob" });
@@ -211,7 +211,7 @@ describe("an exchange", { concurrency: true }, () => {
   });
 });
 
-test("metadata is changed by key, hidden from strangers, and erased with its customer", async (t) => {
+test("the metadata of an order or hold is hidden from strangers, and erased together with its customer", async (t) => {
   const token = "a-token-of-the-market";
   const shop = await shopFor(t, { token });
   const authorization = `Bearer ${token}`;

@@ -1,4 +1,4 @@
-/** Refunds without goods, reversals of refunds, and changes of an order's metadata, over HTTP. */
+/** The HTTP routes that amend an order: refunds without goods, reversals of refunds, and changes of its metadata. */
 
 import { eventsOfKindMax } from "../../../features/orders/amendments.ts";
 import { refundedParts } from "../../../market/tables/order-events.ts";

@@ -1,4 +1,4 @@
-/** Orders over HTTP. */
+/** The HTTP routes that place, list, look up and cancel orders. */
 
 import type { Position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
@@ -141,7 +141,7 @@ export const api = featureApi({
   ],
   replies: {
     placed: {
-      // Without a token, everybody may see everything.
+      // In a market without an operator token everybody may read every order, so the order needs no secret.
       show: (state, { renderer, hasToken, idempotencyKeys }) =>
         renderer.placed(
           state.order,

@@ -7,7 +7,7 @@ import { readBatchBody } from "./batch-body.ts";
 
 const whole = Number.POSITIVE_INFINITY;
 
-/** The relevant parts of a batch, or its problem. */
+/** Parses a batch's body, and returns a summary of the result that tests can compare, or the error. */
 async function read(text: string | Buffer, partBytes: number): Promise<unknown> {
   const batch = await readBatchBody(Buffer.from(text), nextTurn, (order) => order, partBytes);
   if ("status" in batch) return batch;
@@ -15,7 +15,7 @@ async function read(text: string | Buffer, partBytes: number): Promise<unknown> 
   return { count: orders.count, content: orders.contentHash(), work: orders.work, sells, namesSku };
 }
 
-test("a batch that is read in parts equals one that is read as a whole", async () => {
+test("parsing a batch of orders in parts gives the same result as parsing it as a whole", async () => {
   const names = fc.constantFrom("Fish", 'a,"b', "[1,2]},{", "c\\", "Ä é");
   const line = fc.record({ name: names, quantity: fc.integer({ min: 0, max: 20 }) });
   const order = fc.oneof(
@@ -61,12 +61,12 @@ test("a malformed batch gets the same error message whether it is parsed in part
     assert.ok(typeof refused === "object" && refused !== null && "status" in refused, text.toString());
     assert.deepEqual(await read(text, 30), refused);
   }
-  // If the list occurs twice, the last one counts, as always in JSON.
+  // If the key `orders` occurs twice, the last one counts, as always with `JSON.parse`.
   const twice = `{"orders":[${a}],"orders":[${a},${a}]}`;
   assert.deepEqual(await read(twice, 30), await read(twice, whole));
 });
 
-test("a long list is read in several turns of the event loop", async () => {
+test("parsing a large batch of orders yields to the event loop many times", async () => {
   const lines = new Array(100).fill({ id: 1, quantity: 1 });
   const bytes = Buffer.from(JSON.stringify({ orders: new Array(1_500).fill({ lines }) }));
   let turns = 0;

@@ -1,10 +1,10 @@
 /**
- * Reads `{"orders":[…]}` in parts. `JSON.parse` reads a text in one go, which blocks the thread: for tens of
- * milliseconds with the largest batch, on a busy machine for hundreds. Its result also stays in memory until
- * all of it is read.
+ * Parses a batch's body, `{"orders":[…]}`, in parts. `JSON.parse` on the whole body would block the thread: for tens of
+ * milliseconds with the largest batch, and for hundreds on a busy machine. Its whole result would also stay in memory
+ * until the last order is processed.
  *
- * So a large body's list is cut at commas between its members. If every part is a valid list with members,
- * the whole list is valid and has exactly these members. A body of another form, or with an error anywhere,
+ * So the array in a large body is cut at the commas between its elements. If every part parses as a non-empty array,
+ * the whole array is valid and has exactly these elements. A body of any other form, or with a syntax error anywhere,
  * is parsed as a whole, which reports the error.
  */
 
@@ -26,10 +26,10 @@ export interface Batch extends OrderTraits {
   readonly orders: EncodedOrders;
 }
 
-/** Awaited after each millisecond or two of work. */
+/** Yields to the event loop. The parser awaits it after every millisecond or two of work. */
 type Pause = () => Promise<void>;
 
-/** Checks an order's ticket. */
+/** Checks an order's waiting-room ticket, and returns the order to submit, or an error. */
 type CheckTicket = (order: WithTicket<OrderRequest>) => OrderRequest | Problem;
 
 const partBytesMin = 32 * 1024;
@@ -68,7 +68,7 @@ class BatchBuilder implements Batch {
     this.#pause = pause;
   }
 
-  /** Returns the problem of the first malformed order. */
+  /** Validates and adds these orders. Resolves to the error for the first invalid one, if any. */
   async add(members: readonly unknown[]): Promise<Problem | undefined> {
     for (const member of members) {
       const place = this.orders.count;
@@ -92,10 +92,13 @@ class BatchBuilder implements Batch {
 
 const listStart = /^[ \t\r\n]*\{[ \t\r\n]*"orders"[ \t\r\n]*:[ \t\r\n]*\[/;
 const listEnd = /\][ \t\r\n]*\}[ \t\r\n]*$/;
-/** The list's start and end are looked for only in this many bytes at either end of the body. */
+/** The opening `{"orders":[` and the closing `]}` are searched for only within this many bytes of the body's ends. */
 const edgeBytes = 256;
 
-/** `undefined`: the body must be parsed as a whole. */
+/**
+ * Parses the body part by part. Resolves to `undefined` if that is not possible, and the body must be parsed as a
+ * whole.
+ */
 async function readParts(
   bytes: Buffer,
   batch: BatchBuilder,
@@ -111,7 +114,7 @@ async function readParts(
     if (nesting.exceedsLimit(bytes.subarray(0, looked))) return undefined;
     isLast = looked >= bytes.length;
     const to = isLast ? bytes.length - end.length : nesting.lastMemberComma;
-    // A member may be longer than a part.
+    // No order ends in this part, because one order can be longer than a part. Read on.
     if (to < from) continue;
     const members = parseMembers(bytes, from, to);
     if (members === undefined) return undefined;
@@ -123,7 +126,10 @@ async function readParts(
   return batch;
 }
 
-/** The list's members between these offsets. Undefined if there are none, or if anything else is there. */
+/**
+ * Parses the array elements between two byte offsets. Returns undefined if there are none, or the text is not valid
+ * JSON.
+ */
 function parseMembers(bytes: Buffer, from: number, to: number): readonly unknown[] | undefined {
   try {
     const members = JSON.parse(`[${bytes.toString("utf8", from, to)}]`) as readonly unknown[];

@@ -5,11 +5,11 @@
 import { batchLimits } from "../../http/request/limits.ts";
 
 export class BatchReply {
-  /** The body's buffers, usually few. The list is complete once every order has its result. */
+  /** The reply's body, as a list of buffers (usually few). It is complete once every order has its result. */
   readonly parts: Buffer[] = [];
-  /** The results that are not yet copied into a part, indexed by the order's place in the batch. */
+  /** The JSON results that are not yet copied into a buffer, indexed by the order's place in the batch. */
   readonly #texts: (string | undefined)[];
-  /** The next part begins at `#from`. Its texts are known up to, but not including, `#to`. */
+  /** The results from index `#from` up to, but not including, `#to` have arrived, and will go into the next buffer. */
   #from = 0;
   #to = 0;
   #characters = 0;

@@ -1,8 +1,7 @@
 /**
- * Submits a batch's orders in parts, as the `BatchScheduler` allows. Each order has its request id
- * from the beginning. So it does not matter how far a batch came when a leader, this process or the client
- * failed: if the batch is sent again with its key, the missing orders are executed, and the others repeat
- * their answers.
+ * Submits a batch's orders in parts, as fast as the `BatchScheduler` allows. Each order's request id is fixed from the
+ * start, so it does not matter how far the batch got when a leader, this process or the client failed. If the batch is
+ * sent again with the same idempotency key, the missing orders are executed, and the others get their stored replies.
  */
 
 import { setImmediate } from "node:timers/promises";
@@ -32,14 +31,14 @@ export class BatchSubmission {
   readonly #by: Actor | undefined;
   readonly statuses: ChangeStatus[];
   readonly reply: BatchReply;
-  /** If set before `run`, this list collects the order numbers. */
+  /** If the caller sets this to a list before `run`, the numbers of the placed orders are added to it. */
   numbers: number[] | undefined;
   /** If set before `run`, this trace records the path of the batch's first order. */
   trace: TracedRequest | undefined;
   #remaining: number;
   /**
-   * Repeating an answer takes about as long as placing the order. So each repeated answer renews the deadline, or a
-   * repetition would end where the first attempt did.
+   * When the batch times out. Each replayed reply extends this deadline, because replaying takes about as long as
+   * placing the order. Otherwise a retry would time out at the same order as the first attempt.
    */
   #deadlineMs: number;
   readonly #completed = Promise.withResolvers<void>();
@@ -85,7 +84,7 @@ export class BatchSubmission {
   }
 
   /**
-   * Whether orders that are not submitted yet would come too late: a batch may have waited long for its turn.
+   * Whether to give up on the unsubmitted orders: the deadline passed while the batch waited, or there is no leader.
    */
   #isTooLate(): boolean {
     const nowMs = this.#context.now();
@@ -124,7 +123,7 @@ export class BatchSubmission {
     if (result.kind === "problem") return this.#record(place, result, renderProblem(result.problem));
     const number = this.numbers && orderNumberOf(result);
     if (number !== undefined) this.numbers?.push(number);
-    // The order itself is not kept: with a hundred lines it is larger than its JSON.
+    // Keep only the status, and not the order object: with a hundred lines, the object is larger than its JSON.
     const status = position === undefined ? { replayed } : { position, replayed };
     this.#record(place, status, renderResult(this.#context, result));
   }

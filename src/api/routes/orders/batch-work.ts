@@ -1,7 +1,7 @@
 /**
- * A line may take the units of twenty other items, at many locations. Only the market knows that, so the leader is asked
- * before a batch begins. A batch that could not finish is refused: each repetition would spend its time on repeating
- * the earlier answers.
+ * Estimates a batch's work (what its orders cost to apply) before the batch begins. One order line may take units of
+ * twenty other items, at many locations. Only the market knows that, so the front-end asks the leader. A batch that
+ * could not finish in time is refused, because each retry would spend its time on replaying the earlier replies.
  */
 
 import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
@@ -16,7 +16,10 @@ import { identifyRequest } from "../../http/writes/request-identity.ts";
 
 const integerCodec = varint();
 
-/** Adds the work for used items and locations to `orders`. Resolves to the reason why the batch must not begin, if any. */
+/**
+ * Adds the cost of bundle components and locations to each order's work estimate. Resolves to an error if the batch
+ * must not begin.
+ */
 export async function addStockWork(
   context: ChangeContext,
   http: HttpContext,
@@ -24,7 +27,7 @@ export async function addStockWork(
   deadlineMs: number,
 ): Promise<Problem | undefined> {
   const { replicas, batchWindow } = context;
-  // `identifyRequest` refuses a batch at once if there is no leader.
+  // Without a leader there is no need to ask: `identifyRequest` will refuse the batch at once.
   if (!replicas.hasParts || replicas.admission(context.now(), 0) === "leaderless") return undefined;
   const hasKey = header(http.request, "idempotency-key") !== undefined;
   let work = 0;
@@ -60,8 +63,8 @@ function tooMuchWork(fitting: number): Problem {
 }
 
 /**
- * Whether an earlier request with this key was accepted, for example when the bundles were smaller. After a refusal,
- * its client would place the same orders again under new keys.
+ * Whether an earlier request with this idempotency key was accepted, for example when the bundles were smaller. Such a
+ * batch must not be refused now, because its client would then place the same orders again under new keys.
  */
 async function hasBegun(
   context: ChangeContext,
@@ -75,7 +78,7 @@ async function hasBegun(
   });
   if ("status" in identity) return identity;
   const id = identity.id(0);
-  // A front-end issues keys only for batches that it accepts.
+  // This idempotency key was issued by a front-end, which issues keys only for batches that it has accepted.
   if (id.kind === "session") return true;
   const positions = await askLeader(context, { kind: "answered-at", key: id.key }, "latest", deadlineMs);
   return positions === undefined ? notSubmitted.withKey : positions.length > 0;

@@ -4,13 +4,13 @@ import { metadataForApi } from "../../../market/values/metadata.ts";
 import { type Reader, readValue } from "../../http/schemas/reader.ts";
 import { adjustmentsField, metadataField } from "./detail-fields.ts";
 
-test("metadata is sorted by key, and unusual keys are preserved", () => {
+test("parsed metadata is sorted by key, and keeps unusual keys such as __proto__", () => {
   const read = readValue(metadataField, JSON.parse('{"b":"1\\n2","__proto__":"x","a":null}'));
   assert.ok("value" in read);
   assert.equal(JSON.stringify(metadataForApi(read.value)), '{"__proto__":"x","b":"1\\n2"}');
 });
 
-test("wrong metadata and adjustments are refused with the reason", () => {
+test("invalid metadata and adjustments are refused with a message that says what is wrong", () => {
   const cases: readonly [Reader, unknown, RegExp][] = [
     [metadataField, { a: 1 }, /must have a text under "a"/],
     [metadataField, { "": "x" }, /keys of 1 to 40/],

@@ -1,4 +1,4 @@
-/** Adjustments and metadata in the bodies of requests. */
+/** The request schemas for an order's adjustments (shipping, discounts, fees, taxes) and its metadata. */
 import { type Adjustment, adjustmentKinds, adjustmentProblem } from "../../../market/tables/order-details.ts";
 import {
   type MetadataChange,
@@ -46,7 +46,7 @@ const adjustment = convert(
 
 export const adjustmentsField = list("adjustments", adjustment, adjustmentsPerOrder, 0);
 
-/** Reads pairs in the order of their keys. A value may be `null`. */
+/** Parses a change of metadata into key-value pairs, sorted by key. A `null` value removes its key. */
 export const metadataChangeField = field<MetadataChange>(
   {
     type: "object",
@@ -74,5 +74,5 @@ export const metadataChangeField = field<MetadataChange>(
   },
 );
 
-/** The metadata of a new hold or order. Undefined if no key has a text. */
+/** Parses the metadata of a new hold or order. The result is undefined if it has no keys, or all values are `null`. */
 export const metadataField = convert(metadataChangeField, (pairs) => mergeMetadata([], pairs));

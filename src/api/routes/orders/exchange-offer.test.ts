@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-/** Ann has the only M, and an offer for the only L. Bob waits for L behind her, and Cy for M. */
+/**
+ * Starts a shop where Ann has bought the only size M, and has a waiting-list offer for the only size L. Bob waits for L
+ * behind her, and Cy waits for M.
+ */
 async function offered(t: TestContext) {
   const shop = await shopFor(t);
   for (const [name, quantity] of [
@@ -24,8 +27,8 @@ async function offered(t: TestContext) {
   return { ...shop, offer, swap };
 }
 
-describe("an exchange for the customer's own offer", { concurrency: true }, () => {
-  test("takes the offered unit once at the offered price, and offers the returned unit to the waiting list", async (t) => {
+describe("an exchange that accepts the customer's own waiting-list offer", { concurrency: true }, () => {
+  test("an exchange for an offer takes the offered unit at the offered price, and the returned unit goes to the next waiting customer", async (t) => {
     const { ok, add, refused, swap, offer } = await offered(t);
     await ok("PATCH /stocks/L", { priceMinor: 3000 });
     await ok("POST /sales", { name: "drop", items: ["L"], opensAt: "2030-01-01T00:00:00Z" });
@@ -44,7 +47,7 @@ describe("an exchange for the customer's own offer", { concurrency: true }, () =
     await ok("POST /orders", { ...linesOf({ S: 1 }), customer: "ann" });
   });
 
-  test("keeps the offer when refused, and after success a later payment for the offer must be refunded", async (t) => {
+  test("a refused exchange leaves the offer open, and after a successful one a payment for the same offer gets refund-due", async (t) => {
     const { ok, refused, swap, offer } = await offered(t);
     const cheaper = { lines: [{ name: "L", quantity: 1, maxPriceMinor: 2499 }] };
     for (const wrong of [{ customer: "bob" }, linesOf({ L: 2 }), linesOf({ M: 1 }), cheaper])
@@ -58,7 +61,7 @@ describe("an exchange for the customer's own offer", { concurrency: true }, () =
     });
   });
 
-  test("takes no units back once the offer has passed to the next customer", async (t) => {
+  test("an exchange for an offer that has passed to the next customer is refused, and returns no units", async (t) => {
     const { ok, refused, swap, offer } = await offered(t);
     await ok(`DELETE /holds/${offer}`);
     await refused("hold-released", ...swap());

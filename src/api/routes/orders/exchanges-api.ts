@@ -1,4 +1,4 @@
-/** Exchanges over HTTP. */
+/** The HTTP route that exchanges units of an order for other goods. */
 
 import { parseHash } from "../../../lib/hash128.ts";
 import { featureApi } from "../../http/feature-api.ts";
@@ -100,14 +100,14 @@ export const api = featureApi({
       status: 409,
       meaning: "The `offer` of an exchange is not an offer of its lines to its customer.",
       message:
-        "This hold is not an offer of exactly these lines to this customer, so nothing was exchanged. Compare its customer, items, quantities and prices with the exchange.",
+        "The field offer does not name a waiting-list offer of exactly these lines to this customer, so nothing was exchanged. Compare the offer's customer, items, quantities and prices with the exchange.",
     },
     "difference-changed": {
       status: 409,
       meaning: "The exchange has another `differenceMinor` than the request expects.",
       facts: { differenceMinor: integer },
       message: ({ differenceMinor }) =>
-        `This exchange has the differenceMinor ${differenceMinor}, so nothing was exchanged. Agree on that amount, or change the adjustments.`,
+        `The price difference of this exchange (differenceMinor) is ${differenceMinor}, not the amount in the request, so nothing was exchanged. Send that amount if the buyer agrees, or change the adjustments.`,
     },
   },
 });

@@ -1,4 +1,4 @@
-/** The export of orders. */
+/** Exports orders as CSV or JSON Lines. Also selects the separate exports of payments and of lines to ship. */
 
 import { integritySince } from "../../../market/versions.ts";
 import type { RulesNotice } from "../../../protocol/service.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-test("the report and the export date each payment and refund separately, and show only the net amount of an exchange", async (t) => {
+test("the sales report and the payments export count each payment and refund on its own date, and an exchange at its net amount", async (t) => {
   const { world, add, ok } = await shopFor(t);
   const day = (date: number): string => `2027-03-0${date}T00:00:00.000Z`;
   const exported = async (date: number): Promise<readonly string[]> => {

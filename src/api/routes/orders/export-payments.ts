@@ -1,4 +1,7 @@
-/** The payments and refunds of orders as CSV, each with its own time: for comparison with a payment provider's list, or by tax. */
+/**
+ * Exports the payments and refunds of orders as CSV, one row for each with its own time. The file serves to reconcile
+ * with a payment provider's statement, or to add up taxes.
+ */
 import { sum } from "../../../market/changes/line-shares.ts";
 import { grandTotal, type RefundStep, refundSteps } from "../../../market/changes/order-amounts.ts";
 import { taxesOf } from "../../../market/changes/payment-parts.ts";
@@ -13,10 +16,12 @@ import { neutralizeFormula } from "./orders-csv.ts";
 interface Payment {
   readonly kind: "payment" | "exchange" | "exchange-return" | RefundStep["kind"];
   readonly at: number;
-  /** -1 for refunds and their reversals, whose amounts count what the buyer gets. */
+  /** 1 for payments. -1 for refunds and reversals of refunds, whose amounts are stored as money paid to the buyer. */
   readonly sign: 1 | -1;
   readonly totalMinor: number;
-  /** The part of the total that an exchange has credited, so that no money has moved for it. */
+  /**
+   * The part of the total that was settled by an exchange's credit for returned goods, so that no money moved for it.
+   */
   readonly creditMinor: number;
   readonly breakdown: Breakdown;
   readonly refundReference?: string | undefined;
@@ -57,10 +62,10 @@ function* paymentsOf(state: OrderState): Iterable<Payment> {
     };
 }
 
-/** The columns between a payment's kind and its currency. */
+/** One layout of the payments export. It defines the CSV columns between `kind` and `currency`. */
 interface Table {
   readonly headings: string;
-  /** A number is an amount in minor units. */
+  /** Returns the cells of a payment's rows. Cells that are numbers are amounts in the currency's smallest unit. */
   rows(payment: Payment): readonly (readonly (number | string)[])[];
 }
 
@@ -75,7 +80,10 @@ function amountsOf({ sign, totalMinor, creditMinor, breakdown }: Payment): reado
 }
 
 const tables = {
-  /** Refunds have only their amount here, so that the other columns add up to the report's gross amounts. */
+  /**
+   * The default layout. A refund's row has only its total, so that the other columns add up to the sales report's gross
+   * amounts.
+   */
   payments: {
     headings: amountHeadings,
     rows: (payment) =>
@@ -96,7 +104,7 @@ const tables = {
   },
 } as const satisfies Readonly<Record<string, Table>>;
 
-/** A range of numbers with all orders that were placed or changed in the period. */
+/** Finds a range of order numbers that includes every order placed or changed in the period. */
 async function changedOrders(
   reads: TableReads,
   period: Period,
@@ -113,7 +121,10 @@ async function changedOrders(
   return { first, end };
 }
 
-/** `since` and `until` select payments and refunds; the other conditions select their orders. */
+/**
+ * Yields the CSV text. `since` and `until` filter the payments and refunds by time; the other conditions filter their
+ * orders.
+ */
 export async function* exportPayments(
   reads: TableReads,
   { currency, digits }: Renderer,

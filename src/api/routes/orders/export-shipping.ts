@@ -1,4 +1,7 @@
-/** Exports the lines that are still to ship, for printing labels. The file can be imported again with tracking filled in. */
+/**
+ * Exports the order lines that are still to ship, for printing labels. The file can be imported again with tracking
+ * filled in.
+ */
 import type { PackingOrder } from "../../../market/changes/packing-order.ts";
 import { currentMetadata } from "../../../market/changes/shown-order.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
@@ -8,7 +11,10 @@ import { byteOrderMark, csvLine } from "../../spreadsheets/cells/csv-table.ts";
 import { openOrders, Picker } from "./open-orders.ts";
 import type { OrderConditions } from "./order-conditions.ts";
 
-/** Buyers can choose metadata keys. The most frequent ones get columns, and the others share the last column as JSON. */
+/**
+ * Buyers can invent any number of metadata keys. At most `counted` distinct keys are tallied, and the `columns` most
+ * frequent ones get their own column. The others share the last column, as JSON.
+ */
 const metadataKeysMax = { columns: 100, counted: 100_000 };
 
 const headings = [

@@ -9,8 +9,8 @@ import type { ChangeCounts } from "../../http/request/metrics.ts";
 const reportIntervalMs = 1_000;
 
 /**
- * Returns a function to be called often, with monotonic milliseconds. It emits at most one event per second,
- * with all failures since the last one.
+ * Returns a function to call often, with the monotonic time in milliseconds. It emits at most one `orders-failed` event
+ * per second, which counts all failures since the previous event.
  */
 export function failedOrderEvents(
   orders: Readonly<Pick<ChangeCounts, "unavailable" | "unknown">>,

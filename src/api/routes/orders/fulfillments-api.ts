@@ -1,4 +1,4 @@
-/** Shipping over HTTP. */
+/** The HTTP routes that record shipments (fulfillments), undo them, and correct their tracking texts. */
 
 import type { OrderHistory } from "../../../market/tables/rows.ts";
 import { featureApi } from "../../http/feature-api.ts";
@@ -43,7 +43,10 @@ interface OrderView extends Pick<typeof orderRouteOptions, "allow" | "reply"> {
   readonly show?: (history: OrderHistory) => string;
 }
 
-/** Packers must not see amounts. They get these routes under a path of their own, so that each route has one type of reply. */
+/**
+ * Builds the fulfillment routes under `/orders` or `/to-ship`. Warehouse staff must not see prices, so they get the
+ * same routes under `/to-ship` with a reduced reply. That way each route has a single reply type.
+ */
 export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view }: OrderView) {
   const onParcel = { ...orderRouteOptions, ...view };
   const answering = ({ context }: AnyCall, note: string | undefined) => ({

@@ -11,12 +11,15 @@ export const openOrders = (reads: TableReads, conditions: OrderConditions) =>
   reads.orders(orderSelection({ ...conditions, fulfillment: ["unfulfilled", "partial"] }));
 
 /**
- * Assigns the parts of a list of orders to shelves. If other parcels have emptied a part's own shelf, another shelf
- * supplies it.
+ * Decides from which location to pick each unit of a list of orders. Normally that is the location where the unit is
+ * booked. If other parcels have already taken that location's units, another location supplies them.
  */
 export class Picker {
   readonly #reads: TableReads;
-  /** How many more units each location with displaced units can give, keyed by item. */
+  /**
+   * For each item, the locations whose shelf differs from what is booked there, with how many more units each can
+   * supply.
+   */
   readonly #shelves = new Map<
     number,
     { readonly location: string; readonly isShort: boolean; left: number }[]
@@ -26,7 +29,7 @@ export class Picker {
     this.#reads = reads;
   }
 
-  /** The result also includes the items of the orders. */
+  /** Returns the orders with a pick location for each part, and the rows of all their items. */
   async pick(states: readonly OrderState[]) {
     const orders = states.map(packingOrder);
     const ids = orders.flatMap(({ lines, parts }) => [...lines, ...parts].map(({ id }) => id));
@@ -57,7 +60,7 @@ export class Picker {
       missing -= quantity;
       return quantity === 0 ? [] : { ...part, quantity, location: shelf.location };
     });
-    // The item may have been read at another moment than the order.
+    // If the units do not add up, the item and the order were read at different moments. Keep the booked location then.
     return missing === 0 ? found : [part];
   }
 }

@@ -29,8 +29,8 @@ const tux = { name: "tux", quantity: 1 };
 const one = { id: 1, quantity: 1 };
 const long = "x".repeat(129);
 
-describe("an order's body", () => {
-  test("is refused with what is wrong, why and what to do", () => {
+describe("parsing the body of an order", () => {
+  test("a malformed order is refused with a short message that names the wrong field and the value received", () => {
     assertRefused(readOrderRequest, [
       [undefined, /got nothing/],
       [null, /got null/],
@@ -86,7 +86,7 @@ describe("an order's body", () => {
     ]);
   });
 
-  test("becomes the market's command", () => {
+  test("each form of a valid order body is converted to the corresponding command", () => {
     const named = { item: { kind: "name", name: "tux" }, quantity: 1 };
     const bySku = { item: { kind: "sku", sku: "4006381333931" }, quantity: 1 };
     const skuBody = { sku: "4006381333931", quantity: 1 };
@@ -118,7 +118,7 @@ describe("an order's body", () => {
     for (const [body, command] of cases) assert.deepEqual(readOrderRequest(body), command);
   });
 
-  test("may name items with emoji, slashes and quotes, and converts names to NFC", () => {
+  test("an order may name an item with emoji, slashes and quotes, and the name is normalised to Unicode NFC", () => {
     for (const [sent, name] of [
       ['🦊/"fox"', '🦊/"fox"'],
       ["cafe\u0301", "caf\u00e9"],
@@ -142,7 +142,7 @@ test("a batch's body is refused as a whole if it, or one of its orders, is malfo
   ]);
 });
 
-test("a new item's body is validated, and its texts lose surplus white space", () => {
+test("a malformed new item is refused with the reason, and a valid one has surplus white space removed from its texts", () => {
   const item = { name: "fox", priceMinor: 999, quantity: 100 };
   assertRefused(readItemRequest, [
     [7, /got 7/],
@@ -161,7 +161,7 @@ test("a new item's body is validated, and its texts lose surplus white space", (
   assert.deepEqual(readItemRequest(written), { ...item, title: "A red fox", topic: "woods" });
 });
 
-test("an item update's body is validated, and yields only the fields to change", () => {
+test("a malformed change of an item is refused with the reason, and a valid one becomes a command with only the changed fields", () => {
   assertRefused(readItemChange, [
     [
       [],
@@ -198,7 +198,9 @@ test("an item update's body is validated, and yields only the fields to change",
   });
 });
 
-/** Values near the limits. Unpaired surrogates are left out, because JSON Schema cannot describe them. */
+/**
+ * Test strings at and around the limits. Unpaired surrogates are left out, because JSON Schema cannot describe them.
+ */
 const words = ["tux", "", "7", "a\0", "é", "🦊".repeat(128), long];
 const texts = fc.constantFrom<unknown>(...words, 5, null);
 const wholes = fc.constantFrom<unknown>(1, 0, -1, 1.5, "5", 1_000_000, 1_000_001, 1e12, 1e12 + 1, null, true);
@@ -213,7 +215,7 @@ const times = fc.constantFrom<unknown>(
 );
 const sides = fc.constantFrom<unknown>("buy", "sell", "hold", 1);
 const prices = { maxPriceMinor: wholes, minPriceMinor: wholes };
-/** Mostly valid, so that the tests see one error at a time. */
+/** Valid values for the required fields, so that generated bodies mostly have one error at a time. */
 const good = { name: fc.constant("tux"), quantity: fc.constant(1) };
 const required = { requiredKeys: ["name", "quantity"] as ["name", "quantity"] };
 const goodLines = fc.record({ ...good, ...prices }, required);
@@ -288,45 +290,53 @@ const changeBodies = fc.oneof(
   ),
 );
 
-longTest("the published schemas accept exactly the bodies that the validators accept", () => {
-  const cases = [
-    [orderBody, orderBodies, readOrderRequest],
-    [batchBody, fc.record({ orders: fc.array(orderBodies, { maxLength: 2 }) }), readWholeBatch],
-    [itemBody, itemBodies, readItemRequest],
-    [changeBody, changeBodies, readItemChange],
-    [newHold, holdBodies, readerOf(newHold)],
-    [
-      holdChange,
-      fc.oneof(
-        {
-          weight: 4,
-          arbitrary: fc.record(
-            { expiresIn: wholes, lines: fc.array(goodLines, { maxLength: 2 }), version: wholes, more: texts },
-            { requiredKeys: [] },
-          ),
-        },
-        fc.record({ expiresIn: wholes }),
-      ),
-      readerOf(holdChange),
-    ],
-    [
-      confirmation,
-      fc.record({ reference: texts, more: texts }, { requiredKeys: [] }),
-      readerOf(confirmation),
-    ],
-  ] as const;
-  for (const [schema, bodies, read] of cases) {
-    const matches = new Ajv2020({ strict: false, formats: { "date-time": isTime } }).compile(
-      jsonSchema(schema),
-    );
-    let accepted = 0;
-    const property = fc.property(bodies as fc.Arbitrary<unknown>, (body) => {
-      const result = read(body);
-      const isAccepted = !("status" in result);
-      if (isAccepted) accepted++;
-      assert.equal(matches(body), isAccepted, JSON.stringify(result));
-    });
-    fc.assert(property, { numRuns: 2_000 });
-    assert.ok(accepted > 0, "some bodies were right");
-  }
-});
+longTest(
+  "the JSON Schemas in the OpenAPI document accept exactly the request bodies that the server's validators accept",
+  () => {
+    const cases = [
+      [orderBody, orderBodies, readOrderRequest],
+      [batchBody, fc.record({ orders: fc.array(orderBodies, { maxLength: 2 }) }), readWholeBatch],
+      [itemBody, itemBodies, readItemRequest],
+      [changeBody, changeBodies, readItemChange],
+      [newHold, holdBodies, readerOf(newHold)],
+      [
+        holdChange,
+        fc.oneof(
+          {
+            weight: 4,
+            arbitrary: fc.record(
+              {
+                expiresIn: wholes,
+                lines: fc.array(goodLines, { maxLength: 2 }),
+                version: wholes,
+                more: texts,
+              },
+              { requiredKeys: [] },
+            ),
+          },
+          fc.record({ expiresIn: wholes }),
+        ),
+        readerOf(holdChange),
+      ],
+      [
+        confirmation,
+        fc.record({ reference: texts, more: texts }, { requiredKeys: [] }),
+        readerOf(confirmation),
+      ],
+    ] as const;
+    for (const [schema, bodies, read] of cases) {
+      const matches = new Ajv2020({ strict: false, formats: { "date-time": isTime } }).compile(
+        jsonSchema(schema),
+      );
+      let accepted = 0;
+      const property = fc.property(bodies as fc.Arbitrary<unknown>, (body) => {
+        const result = read(body);
+        const isAccepted = !("status" in result);
+        if (isAccepted) accepted++;
+        assert.equal(matches(body), isAccepted, JSON.stringify(result));
+      });
+      fc.assert(property, { numRuns: 2_000 });
+      assert.ok(accepted > 0, "some bodies were right");
+    }
+  },
+);

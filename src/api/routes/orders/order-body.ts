@@ -69,8 +69,8 @@ export const amountFields = { adjustments: optional(adjustmentsField) };
 type Line = ValuesOf<typeof lineFields>;
 
 /**
- * Validates one order line. `path` gives the line's prefix for messages, ending in a dot, and is empty for a
- * single-item order.
+ * Validates one order line. `path` returns the prefix for error messages, such as `lines[2].`, or "" for a single-item
+ * order.
  */
 function readLine(line: Line, side: Side, path: () => string): LineRequest | Invalid {
   const { name, id, sku } = line;
@@ -132,7 +132,7 @@ export function readOrder(
   const side = body.type ?? "buy";
   const lines = body.lines === undefined ? readSingle(body, side) : readLines(body, body.lines, side);
   if (lines instanceof Invalid) return lines;
-  // Text fields are added to this object in place, because copying it would take longer than all the validation.
+  // Optional fields are assigned to this object in place, because copying it would take longer than all the validation.
   const order: Mutable<WithTicket<OrderRequest>> = {
     side,
     shape: body.lines === undefined ? "single" : "lines",
@@ -161,7 +161,7 @@ function itemReferenceFields(side: Side, name: keyof typeof itemNames): Entries 
   return { [name]: itemNames[name], quantity, [limitNames[side]]: optional(limit) };
 }
 
-/** The published schema of the lines that `readLines` accepts. */
+/** Builds the JSON Schema, as published in OpenAPI, for the order lines that `readLines` accepts. */
 export function lineForms(side: Side): Reader {
   const line = rawJsonSchema({
     title: side === "buy" ? "LineToBuy" : "LineToSell",
@@ -170,7 +170,10 @@ export function lineForms(side: Side): Reader {
   return list("lines", line, linesPerOrder);
 }
 
-/** The combinations of fields that an order of this side may have, each with the `more` fields. */
+/**
+ * Builds one schema for each valid form of a buy or sell order: by name, by sku, or with lines. Each also has the
+ * `more` fields.
+ */
 export function orderForms(side: Side, more: Entries = {}): readonly Reader[] {
   const selling = "By default `buy`. `sell` brings units into the stock, where the market allows it.";
   const ofSide =
@@ -199,7 +202,10 @@ export const batchBody = object("a batch", {
   orders: list("orders", rawJsonSchema({ extends: orderBody }), ordersPerBatch),
 });
 
-/** Reads the order at this index. One malformed order makes the whole batch malformed: none of it is executed. */
+/**
+ * Parses the order at index `place` of a batch. If one order is malformed, the whole batch is refused and nothing is
+ * executed.
+ */
 export function readOrderInBatch(body: unknown, place: number): WithTicket<OrderRequest> | Problem {
   const order = readValue(orderBody, body);
   return "status" in order ? { ...order, message: `orders[${place}]: ${order.message}` } : order.value;

@@ -13,7 +13,7 @@ async function exportedNumbers(url: string, query: string): Promise<readonly num
 const numbersOf = (listed: readonly { number: number }[]): readonly number[] =>
   listed.map(({ number }) => number).reverse();
 
-test("a list and an export select the same orders", async (t) => {
+test("each filter selects the same orders in GET /orders and in its CSV export", async (t) => {
   const { world, add, ok, refused } = await shopFor(t);
   await add("Blue M", {
     quantity: 9,
@@ -57,7 +57,7 @@ test("a list and an export select the same orders", async (t) => {
     await refused("malformed", `GET /orders?${query}`);
 });
 
-test("a search finds the current metadata and tracking", async (t) => {
+test("searching orders with `q` matches their current metadata values and tracking texts, but not earlier ones", async (t) => {
   const { add, ok } = await shopFor(t);
   await add("Lamp", { quantity: 9, requiresShipping: true });
   for (const address of ["12 Élm Street", "3 Oak Road"])
@@ -70,7 +70,7 @@ test("a search finds the current metadata and tracking", async (t) => {
     assert.deepEqual(numbersOf(await ok(`GET /orders?q=${encodeURIComponent(q)}`)), numbers, q);
 });
 
-test("an item's orders can be filtered to include its bundles, or to those placed before it required shipping", async (t) => {
+test("the `uses` filter finds orders of an item and of its bundles, and `shippingMissed` those placed before it required shipping", async (t) => {
   const { world, add, ok, refused } = await shopFor(t);
   await add("Shirt", { quantity: 20 });
   await add("LP", { quantity: 20, requiresShipping: true });
@@ -116,7 +116,7 @@ test("an export includes every matching order, even if many follow a long range 
   );
 });
 
-test("a market with earlier rules refuses the new filters", async (t) => {
+test("under rules version 8, the order filters `q`, `uses` and `fulfillment` get 503", async (t) => {
   const { refused } = await shopFor(t, { rules: 8 });
   for (const query of ["q=ann", "uses=Lamp", "format=csv&fulfillment=partial"])
     await refused("unavailable", `GET /orders?${query}`);

@@ -83,7 +83,7 @@ function withNumberAsRange(conditions: OrderConditions): OrderConditions {
   };
 }
 
-/** Refuses incomplete conditions, and those that replicas of an older version cannot read. */
+/** Returns an error if an order filter is incomplete, or if the market's rules version is too old to support it. */
 export function unsupportedConditions(
   conditions: OrderConditions,
   rules: RulesNotice | undefined,

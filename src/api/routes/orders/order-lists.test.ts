@@ -13,7 +13,7 @@ import { listLimits } from "../../http/request/limits.ts";
 
 const fish = { name: "FishCo", quantity: 1 };
 
-test("only a client whose cursor is an order lost in a restore gets an error", async (t) => {
+test("GET /orders answers 410 if `after` is an order number that a restore has lost, and works normally for other numbers", async (t) => {
   const restoration = { backupPosition: 20, backupOrders: 2, resumedAfter: 1_000_000 };
   const world = await worldFor(t, { restorations: [restoration] });
   for (let n = 0; n < 4; n++) await world.post("/orders", fish);
@@ -29,7 +29,7 @@ test("only a client whose cursor is an order lost in a restore gets an error", a
   assert.deepEqual(await listed("after=900&consistency=stale"), [], "it may know more than who answers");
 });
 
-test("an export crosses a gap of a hundred million order numbers", async (t) => {
+test("the export of orders continues past a gap of a hundred million unused order numbers", async (t) => {
   const world = await worldFor(t);
   await world.post("/orders", fish);
   world.market.submit([encodeCommand({ kind: "skip-orders", next: orderNumber(1e8) })]);
@@ -38,7 +38,7 @@ test("an export crosses a gap of a hundred million order numbers", async (t) => 
   assert.deepEqual(text.match(/^\d+/gm), ["0", "100000000"]);
 });
 
-describe("a list of orders", () => {
+describe("listing orders (GET /orders)", () => {
   const world = shareWorld({ replicas: 3 });
   before(async () => {
     const orders = Array.from({ length: 60 }, (_, n) => ({ ...fish, customer: n === 7 ? "rare" : "guest" }));
@@ -47,7 +47,7 @@ describe("a list of orders", () => {
   const sum = (what: "lists" | "questions" | "heldLists"): number =>
     world.replicas.reduce((total, replica) => total + replica[what], 0);
 
-  test("has full pages, even if each answer covers only a part of the orders", async () => {
+  test("paging through orders finds every match, even if a replica searches only a few orders for each request", async () => {
     const numbers = async (query: string) => {
       const found: number[] = [];
       let pages = 0;
@@ -65,13 +65,13 @@ describe("a list of orders", () => {
     const { found, pages } = await numbers("limit=25");
     assert.deepEqual(found, all);
     assert.ok(pages >= 6, "pages are short");
-    // The front-end continues after empty pages before anybody sees them.
+    // The front-end keeps searching after an empty page, so the client sees none.
     assert.deepEqual(await numbers("customer=rare"), { found: [7], pages: 1 });
     assert.deepEqual((await numbers("customer=nobody")).found, []);
     world.market.looksAt = Number.POSITIVE_INFINITY;
   });
 
-  test("shows a consistent state, even if orders are placed and cancelled between two partial reads", async () => {
+  test("a page of orders shows one consistent state, even if orders are placed and cancelled between its partial reads", async () => {
     const { market, replicas } = world;
     const hold = (): void => {
       for (const replica of replicas) {
@@ -81,7 +81,7 @@ describe("a list of orders", () => {
     };
     const shown = async (list: ReturnType<typeof world.get>) =>
       (await list).body.list.map(({ number, status }) => [number, status]);
-    // The newest orders are searched first, and none match.
+    // Split the search in two. The first part covers the newest orders, of which none matches.
     market.looksAt = market.orders.length - 20;
     hold();
     const list = world.get("/orders?customer=rare");
@@ -104,7 +104,7 @@ describe("a list of orders", () => {
     assert.deepEqual(await shown(world.get("/orders?customer=rare")), later);
   });
 
-  test("is answered by followers, or by the leader while they are silent", async () => {
+  test("lists of orders are read from followers, and from the leader only while the followers do not answer", async () => {
     const [first, second, leader] = world.replicas;
     assert.ok(first !== undefined && second !== undefined && leader !== undefined);
     const asked = first.lists + second.lists;
@@ -116,10 +116,10 @@ describe("a list of orders", () => {
     for (const follower of [first, second]) follower.silent = false;
   });
 
-  test("waits for its turn, and is refused at once if too many wait", async () => {
+  test("requests for lists of orders are queued, and get 503 at once when the queue is full, while new orders still succeed", async () => {
     for (const replica of world.replicas) replica.holdsLists = true;
     const accepted = listLimits.concurrent + listLimits.waiting;
-    // Plain sockets: as many as needed, each with one request.
+    // Use raw sockets, so that every request gets a connection of its own.
     const replies: string[] = [];
     const sockets = Array.from({ length: accepted + 3 }, () => {
       const socket = connect(world.port, "127.0.0.1");
@@ -138,7 +138,7 @@ describe("a list of orders", () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  test("is not blocked by lists that wait for a position which no replica has reached", async () => {
+  test("list requests that wait for a future `atLeast` position do not block other list requests", async () => {
     const paths = ["/orders?limit=5", "/stocks?q=fish"];
     const asked = sum("questions");
     const waiting = paths.flatMap((path) =>
@@ -150,7 +150,7 @@ describe("a list of orders", () => {
   });
 });
 
-test("orders are listed by time and status, and items by stock, sales and name", async (t) => {
+test("orders can be filtered by time and status, and items can be sorted by stock or sales", async (t) => {
   const world = await worldFor(t);
   for (const quantity of [5, 1]) await world.post("/orders", { name: "QuarryBank", quantity });
   await world.post("/orders/0/cancel", {});

@@ -1,12 +1,11 @@
 /**
- * `GET /orders`: lists of orders, linearizable unless they say `consistency=stale`. They are read like a
- * single order (row-lookups.ts), with a lease or behind a barrier, but from followers and a few at a time: a
- * list may be slow, but never delays an order.
+ * `GET /orders`: lists orders. Lists are linearizable unless the request says `consistency=stale`. Like a single order
+ * (row-lookups.ts), they are read under a lease or after a read barrier. But they are read from followers, and only a
+ * few at a time, so a slow list never delays an order.
  *
- * A page may be short, or empty, although there are more orders, because a replica stops searching after a
- * while and reports how far it came. The front-end continues the search after an empty page for a moment, so
- * that few clients see one. The parts may come from different states; the reply's position is then that of
- * the oldest.
+ * A page may be short or empty although there are more orders, because a replica stops searching after a while and
+ * reports how far it got. After an empty page the front-end continues the search for a moment, so that few clients see
+ * one. These partial searches may see different states; the reply then has the position of the oldest.
  */
 
 import { type OrderNumber, orderNumber, type Position, position } from "../../../lib/units.ts";
@@ -49,7 +48,7 @@ interface OrdersRead {
   readonly filter: Extract<ListQuery, { kind: "orders" }>;
   readonly consistency: Consistency;
   readonly http: NodeHttpContext;
-  /** The oldest state in which a part of the list was found to be empty. */
+  /** The lowest position at which an earlier partial search for this page found no orders. */
   readonly emptyAt?: Position;
 }
 
@@ -76,8 +75,8 @@ export class OrderLists {
   list({ http, query, consistency }: Call<undefined, ValuesOf<typeof orderFilters>>): void {
     const { limit = requestLimits.pageDefault, consistency: _, atLeast, ...conditions } = query;
     const buyer = http.caller.actor?.buyer;
-    // The `checkout` scope may look orders up. Listing all orders needs `read`, and so does `uses`, which reveals
-    // hidden items.
+    // The `checkout` scope may look up orders by customer or reference. Listing all orders needs the `read` scope, and
+    // so does the `uses` filter, because it reveals hidden items.
     const isLookUp = (buyer ?? query.customer ?? query.reference) !== undefined && query.uses === undefined;
     const refused =
       otherCustomerProblem(http, query.customer) ??
@@ -152,8 +151,8 @@ export class OrderLists {
   }
 
   /**
-   * The order after which the reader wants to continue, if it may be from after the backup that the market was
-   * restored from. A stale reader may know newer orders than the replica that answers it.
+   * Returns the request's `after` if that order may have been lost in a restore, because it is newer than the backup.
+   * Stale reads are not checked, because their client may know newer orders than the replica that answers.
    */
   #possiblyLostOrder({ filter: { after }, consistency }: OrdersRead): OrderNumber | undefined {
     if (after === undefined || consistency.stale) return undefined;

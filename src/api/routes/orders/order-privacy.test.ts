@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-test("a caller who may not see the customer sees no promotion code", async (t) => {
+test("a stranger who reads an order sees no labels on its discounts or shipping charges, because they may be promotion codes", async (t) => {
   const token = "a-token-of-the-market";
   const { ok } = await shopFor(t, { token });
   const operator = { authorization: `Bearer ${token}` };

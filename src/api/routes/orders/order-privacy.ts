@@ -1,11 +1,11 @@
 /**
- * Who may see an order's `customer` and `reference`. Orders are numbered from 0, so anybody can ask for each
- * of them. If a market has a token, these fields are shown only to clients that have it or a key, and to the client
- * that placed the order.
+ * Decides who may see an order's `customer` and `reference`. Orders are numbered from 0, so anybody can guess their
+ * URLs. If a market has an operator token, these fields are shown only to clients that send that token or an API key,
+ * and to the client that placed the order.
  *
- * That client proves it by the secret that came with the reply. The secret is part of an HMAC of the order's
- * number with the cluster's secret. So every front-end can compute it, a repeated request gets the same one,
- * and nothing is stored.
+ * The client that placed the order proves it with the secret from the order's reply. The secret is a truncated HMAC of
+ * the order's number, keyed with the cluster's secret. So every front-end can compute it, a repeated request gets the
+ * same one, and nothing is stored.
  */
 
 import { timingSafeEqual } from "node:crypto";
@@ -40,7 +40,10 @@ export function redactForStrangers(state: OrderState): OrderState {
   return withErasedEvents({ ...state, order: shown }, { has: () => true });
 }
 
-/** Whether the client may see all of the order. A problem if it sent a wrong secret. */
+/**
+ * Whether the caller may see the order's customer and reference. Returns an error if the caller sent a wrong order
+ * secret.
+ */
 export function maySeeCustomer(
   { idempotencyKeys }: RouteContext,
   { request, caller }: NodeHttpContext,

@@ -1,4 +1,6 @@
-/** An order's cancellation status is never read from a stale state, unless the reply is marked as stale. */
+/**
+ * Tests that a cancelled order is never shown as active from a lagging replica, unless the reply is marked as stale.
+ */
 import assert from "node:assert/strict";
 import { afterEach, describe, test } from "node:test";
 import { present } from "../../../lib/assert.ts";
@@ -27,7 +29,7 @@ async function cancelOne(world: World): Promise<Cancelled> {
   return { path, before };
 }
 
-/** The status that is shown, and how old it may be. */
+/** Returns the order's status in a reply, and the reply's Age header, which is null unless the reply may be stale. */
 const shownBy = ({ body, headers }: Answer) => [body.data.status, headers.get("age")];
 const cancelled = ["cancelled", null];
 
@@ -36,7 +38,7 @@ function holdAt(replicas: readonly FakeReplica[], position: Position | undefined
   for (const replica of replicas) replica.standsAt = position;
 }
 
-describe("a front-end with a lease", () => {
+describe("reading an order through a front-end that has a lease", () => {
   const world = shareWorld({
     replicas: 3,
     cache: 8,
@@ -46,28 +48,28 @@ describe("a front-end with a lease", () => {
   });
   afterEach(() => holdAt(world.replicas, undefined));
 
-  test("never shows a cancelled order as active, even if replicas lag, and needs no barrier", async () => {
+  test("with a lease, a cancelled order is never shown as active even if followers lag, mostly without a read barrier", async () => {
     const leader = present(world.replicas[2], "the leader");
     await until("a lease is held", () => leader.leases.begun > 0);
     const { path, before } = await cancelOne(world);
     holdAt(world.replicas.slice(0, 2), before);
     const { barriers } = leader;
     for (let i = 0; i < 6; i++) assert.deepEqual(shownBy(await world.get(path)), cancelled);
-    // If a replica is slow to answer, a barrier is used, which is allowed.
+    // A few barriers are allowed: the front-end falls back to one if a replica is slow to answer.
     assert.ok(leader.barriers - barriers < 6, `${leader.barriers - barriers} barriers`);
   });
 
-  test("shows a replica's last known state on request, and says how old it may be", async () => {
+  test("with consistency=stale, an order is read from a lagging replica, and the reply has an Age header", async () => {
     const { path, before } = await cancelOne(world);
     holdAt(world.replicas, before);
     assert.deepEqual(shownBy(await world.get(`${path}?consistency=stale`)), ["filled", "0"]);
   });
 });
 
-describe("a front-end without a lease", () => {
+describe("reading an order through a front-end that has no lease", () => {
   const world = shareWorld({ replicas: 3 });
 
-  test("uses a barrier, so that it never shows a cancelled order as active", async () => {
+  test("without a lease, the front-end uses a read barrier, so that a cancelled order is never shown as active", async () => {
     const leader = present(world.replicas[2], "the leader");
     const { path, before } = await cancelOne(world);
     holdAt(world.replicas.slice(0, 2), before);
@@ -77,14 +79,14 @@ describe("a front-end without a lease", () => {
     holdAt(world.replicas, undefined);
   });
 
-  test("waits for the position that a reader requires", async () => {
+  test("reading an order with `atLeast` waits until the market has reached that position", async () => {
     const { path } = await cancelOne(world);
     const reading = world.get(`${path}?atLeast=${world.market.position + 1}`);
     await world.post("/orders", { name: "FishCo", quantity: 1 });
     assert.deepEqual(shownBy(await reading), cancelled);
   });
 
-  test("without a majority, marks an uncancelled order as stale and never reports an order as missing", async () => {
+  test("without a leader, an uncancelled order is shown with an Age header, and an unknown order gets 503 rather than 404", async () => {
     const { path, before } = await cancelOne(world);
     world.replicas[2]?.lead(1, undefined, false);
     await until("nobody leads", () =>
@@ -99,7 +101,7 @@ describe("a front-end without a lease", () => {
     assert.equal((await world.get("/orders/99999")).status, 503);
     assert.equal((await world.get(path)).body.data.status, "filled");
     assert.ok(performance.now() - startedMs < orderTimes.leaderlessMs, "nobody waits for a leader for ever");
-    // A front-end stops sooner if there is a leader.
+    // Restore a leader, because the front-end then shuts down faster.
     world.replicas[2]?.lead(2, 3, true);
   });
 });

@@ -1,4 +1,4 @@
-/** `GET /orders/<number>`. */
+/** `GET /orders/<number>`: looks up one order, and hides its customer from callers who may not see it. */
 
 import type { OrderNumber } from "../../../lib/units.ts";
 import { readOrders } from "../../http/reads/decoding.ts";

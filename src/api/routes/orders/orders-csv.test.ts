@@ -20,7 +20,7 @@ const order: OrderRow = {
 
 const cancellation = { order: order.number, position: position(13), at: 1_765_000_060_000 };
 
-test("each order line is a row with its amount and the fields of the whole order", () => {
+test("the orders CSV has one row for each order line, with the line's amount and the order's own fields", () => {
   assert.equal(
     csvHeader() + csvRows("USD")({ order, cancellation }),
     [
@@ -32,7 +32,7 @@ test("each order line is a row with its amount and the fields of the whole order
   );
 });
 
-test("the last column has the skus, if any item has one", () => {
+test("the orders CSV can have a final `sku` column, which is empty for items without a sku", () => {
   const skus = new Map([[itemId(3), "0042"]]);
   const [header, first, second] = (
     csvHeader({ hasSkus: true }) + csvRows("USD", { skus })({ order, cancellation })
@@ -42,7 +42,7 @@ test("the last column has the skus, if any item has one", () => {
   assert.match(second ?? "", /," r",,0042$/);
 });
 
-test("a column shows how many units of each line were returned, if any were", () => {
+test("the orders CSV can have a `returned` column with the number of units returned from each line", () => {
   const row = (units: number) => {
     const lines = [{ line: 1, id: itemId(3), quantity: units }];
     return { order: order.number, position: position(14), at: order.at, lines, restocked: true };
@@ -56,7 +56,7 @@ test("a column shows how many units of each line were returned, if any were", ()
   assert.match(second ?? "", /," r",,1$/);
 });
 
-test("amounts have the decimals of their currency", () => {
+test("the orders CSV writes amounts in yen without decimals", () => {
   assert.match(csvRows("JPY")({ order, cancellation: undefined }), /,filled,,1,FishCo,2,1799,3598,JPY,/);
 });
 
@@ -83,13 +83,13 @@ for (const [text, cell] of [
   ["a=b+c-d@e", "a=b+c-d@e"],
   ["'=1", "'=1"],
 ] as const) {
-  test(`a spreadsheet does not read the text ${text} as a formula, and --raw keeps it`, () => {
+  test(`the orders CSV writes the text ${text} so that a spreadsheet cannot run it as a formula, but --raw leaves it unchanged`, () => {
     assert.equal(textsOf(text, false), cell);
     assert.equal(textsOf(text, true), /[",]|^ /.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
   });
 }
 
-test("amounts have the decimals that their market was created with", () => {
+test("the orders CSV uses the number of decimals that the market was created with, not the currency's default", () => {
   const row = csvRows("CLF", { decimals: 2 })({ order, cancellation: undefined });
   assert.match(row, /,FishCo,2,17\.99,35\.98,CLF,/);
 });

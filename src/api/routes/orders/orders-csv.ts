@@ -29,15 +29,15 @@ const columns = [
   "customer",
 ] as const;
 
-/**
- * The skus of the items that have one. Without any, the sku column is left out: the other columns stay as they were
- * before skus.
- */
+/** Maps item ids to skus, for the items that have one. If it is empty, the CSV has no sku column by default. */
 export type Skus = ReadonlyMap<ItemId, string>;
 
 const noSkus: Skus = new Map();
 
-/** Optional columns. They come last, and appear only if the market uses their feature. */
+/**
+ * Says which optional columns the orders CSV has. They come last, and are included only if the market uses their
+ * feature.
+ */
 export interface UsedColumns {
   /** Whether to include the sku column. By default it is included if any item has a sku. */
   readonly hasSkus?: boolean;
@@ -56,13 +56,16 @@ export function csvHeader({
   return `${[...columns, ...(hasSkus ? ["sku"] : []), ...(hasReturns ? ["returned"] : []), ...(hasLocations ? ["from"] : []), ...(hasRevenue ? ["revenue"] : [])].join(",")}\r\n`;
 }
 
-/** Texts that need quotes. Some programs trim spaces at the ends of unquoted cells. */
+/**
+ * Matches texts that must be quoted in CSV. Leading and trailing spaces count, because some programs trim unquoted
+ * cells.
+ */
 const needsQuotes = /[",\r\n]|^ | $/;
 
 /**
- * Where a spreadsheet would start a formula. Clients choose these texts, and a formula could send the sheet's
- * contents to them. A semicolon counts too: in locales with a decimal comma, spreadsheets split cells at semicolons,
- * even inside quotes.
+ * Matches each place in a text where a spreadsheet would start a formula. Buyers choose these texts, and a malicious
+ * formula could send them the sheet's contents. A formula can also start after a semicolon: in locales with a decimal
+ * comma, spreadsheets split cells at semicolons, even inside quotes.
  */
 const formula = /(^|[;\t\r\n])(?=\s*[=+\-@＝＋－＠])/g;
 
@@ -70,7 +73,10 @@ function quoteCell(text: string): string {
   return needsQuotes.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-/** Spreadsheets treat what follows an apostrophe as text. */
+/**
+ * Formats a CSV cell, and puts an apostrophe before anything that looks like a formula, so that spreadsheets treat it
+ * as text.
+ */
 export function neutralizeFormula(text: string): string {
   return quoteCell(text.replace(formula, "$1'"));
 }
@@ -87,11 +93,11 @@ export interface CsvOptions extends UsedColumns {
   /** Keep all texts as clients wrote them, including formulas. */
   readonly raw?: boolean;
   readonly skus?: Skus;
-  /** Decimal places of amounts; unset: those of the currency. */
+  /** The number of decimal places in amounts. Defaults to that of the currency. */
   readonly decimals?: number;
 }
 
-/** Returns a function that formats one order. Times are ISO 8601, in UTC. */
+/** Returns a function that formats one order as CSV rows. Times are ISO 8601, in UTC. */
 export function csvRows(
   currency: string,
   {

@@ -17,7 +17,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   };
   const buy = async (quantity = 1, item = name): Promise<string> =>
     `POST /orders/${(await ok("POST /orders", linesOf({ [item]: quantity }))).number}`;
-  /** Checks the units for sale and on hand at each location, and that true counts change neither. */
+  /** Asserts the units for sale and on hand at each location, and that a correct stocktake changes neither number. */
   const expect = async (forSale: readonly number[], shelves: readonly number[]): Promise<void> => {
     for (const [i, onHand] of shelves.entries()) {
       const { quantity: free, held, committed } = (await ok(`GET /stocks/${name}`)).locations[i];
@@ -32,7 +32,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
       );
     }
   };
-  /** Order A is booked north and order B south, and A's parcel has left south. */
+  /** Sets up two orders: A is booked at north and B at south, but A's parcel was shipped from south, with B's unit. */
   const crossed = async () => {
     await stock(1, 1);
     const orders = { a: await buy(), b: await buy() };
@@ -41,19 +41,22 @@ test("a parcel can ship from any location that has its units", async (t) => {
     return orders;
   };
 
-  await t.test("a parcel first takes its own order's units that are booked at its location", async () => {
-    await stock(1, 1);
-    const order = await buy(2);
-    await ok(`${order}/fulfillments`, { ...one, location: "south" });
-    await expect([0, 0], [1, 0]);
-    assert.equal(
-      (await ok("GET /changes?after=0")).some(({ kind }: { kind: string }) => kind === "units-rebooked"),
-      false,
-    );
-  });
+  await t.test(
+    "a parcel shipped from a location first takes its own order's units that are booked there",
+    async () => {
+      await stock(1, 1);
+      const order = await buy(2);
+      await ok(`${order}/fulfillments`, { ...one, location: "south" });
+      await expect([0, 0], [1, 0]);
+      assert.equal(
+        (await ok("GET /changes?after=0")).some(({ kind }: { kind: string }) => kind === "units-rebooked"),
+        false,
+      );
+    },
+  );
 
   await t.test(
-    "an order whose unit another parcel took ships from the location that has a unit left",
+    "if another parcel took an order's booked unit, the order ships from the location that still has a unit",
     async () => {
       for (const body of [{ location: "north" }, {}]) {
         const { b } = await crossed();
@@ -66,7 +69,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "cancelling an order whose unit another parcel took restocks or writes off the remaining unit",
+    "if another parcel took an order's booked unit, cancelling the order restocks or writes off the unit at the other location",
     async () => {
       await ok(`${(await crossed()).b}/cancel`);
       await expect([1, 0], [1, 0]);
@@ -77,18 +80,24 @@ test("a parcel can ship from any location that has its units", async (t) => {
     },
   );
 
-  await t.test("an undone or returned parcel goes back to the location that it shipped from", async () => {
-    await ok(`${(await crossed()).a}/fulfillments/cancel`, { id: 1 });
-    await expect([0, 0], [1, 1]);
-    await ok(`${(await crossed()).a}/return`, one);
-    await expect([1, 0], [1, 1]);
-  });
+  await t.test(
+    "the units of a cancelled fulfillment or a returned parcel go back to the location that they were shipped from",
+    async () => {
+      await ok(`${(await crossed()).a}/fulfillments/cancel`, { id: 1 });
+      await expect([0, 0], [1, 1]);
+      await ok(`${(await crossed()).a}/return`, one);
+      await expect([1, 0], [1, 1]);
+    },
+  );
 
-  await t.test("new stock replaces the unit that a parcel took from another order", async () => {
-    await crossed();
-    await ok(`PATCH /stocks/${name}`, { delta: 3, location: "south" });
-    await expect([1, 2], [1, 3]);
-  });
+  await t.test(
+    "a delivery to a location replaces the unit that a parcel took from another order there, which frees the unit elsewhere",
+    async () => {
+      await crossed();
+      await ok(`PATCH /stocks/${name}`, { delta: 3, location: "south" });
+      await expect([1, 2], [1, 3]);
+    },
+  );
 
   await t.test(
     "importing a correct stock count changes nothing after a parcel took another order's unit",
@@ -105,7 +114,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "a parcel can take a held unit, and the waiting list is offered the remaining unit",
+    "if a parcel takes a held unit, releasing the hold offers the waiting list the unit at the other location",
     async () => {
       await stock(1, 1);
       const order = await buy();
@@ -123,7 +132,7 @@ test("a parcel can ship from any location that has its units", async (t) => {
   );
 
   await t.test(
-    "shipping a bundle from a location that does not sell frees the units booked for it",
+    "shipping a bundle from a not-for-sale location puts the units that were booked for it back on sale",
     async () => {
       await stock(1, 1, 5);
       await add("Pair", { uses: [{ name, units: 2 }] });

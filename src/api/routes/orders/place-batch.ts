@@ -1,7 +1,7 @@
 /**
- * `POST /orders/batch`: many orders in one request, each with its own result. A batch may have 190,000 lines,
- * so all work on it is done in short steps, and other requests are handled in between. While this thread is
- * blocked, its lease is not renewed, and every order in the market waits for that.
+ * `POST /orders/batch`: places many orders in one request, each with its own result. A batch may have 190,000 lines, so
+ * all work on it is done in short steps, and other requests are handled in between. A blocked front-end could not renew
+ * its lease, and every order in the market would have to wait for it.
  */
 
 import { onAbandoned } from "../../http/request/abandoned-request.ts";
@@ -42,13 +42,14 @@ export function placeBatch(call: Call): void {
     isAbandoned = true;
     context.batchWindow.hurry();
   });
-  /** Rethrowing causes an unhandled rejection, which ends the process. */
+  /** Answers with 500 and rethrows. The resulting unhandled rejection deliberately ends the process. */
   const fail = (error: unknown): never => {
     respondInternalError(http);
     throw error;
   };
   const place = async (bytes: Buffer): Promise<void> => {
-    // An abandoned batch gets no extra time for having waited: its repetition may be waiting behind it.
+    // A batch whose client has disconnected gets no extra time for having queued, because its retry may be queued
+    // behind it.
     const turnMs = isAbandoned ? http.startedMs : context.now();
     await new Promise<void>((resolve) => whenKeysReadable(context, http, resolve));
     const batch = await readBatchBody(bytes, context.batchWindow.pause, (order) =>
@@ -72,7 +73,7 @@ export function placeBatch(call: Call): void {
     submission.numbers = http.logged?.batch();
     submission.trace = http.logged?.trace;
     await submission.run();
-    // The next large body need not wait until this client has read its reply.
+    // Send the reply in the background, so that the next large batch need not wait until this client has read it.
     void answerBatch(call, identity, submission).then(() => context.batchWindow.end(admitted), fail);
     return undefined;
   };
@@ -80,8 +81,8 @@ export function placeBatch(call: Call): void {
 }
 
 /**
- * The error that applies to the whole batch, if there is one: all orders failed with the same failure of the
- * service; or the batch's key was used for another request, and no order was newly executed.
+ * Returns an error for the batch as a whole, if there is one. That is the case if all orders failed with the same 5xx
+ * error, or if the batch's idempotency key was used for a different request and no order was newly executed.
  */
 function commonFailure(statuses: readonly ChangeStatus[]): Problem | undefined {
   return (

@@ -1,4 +1,6 @@
-/** Which orders a front-end accepts, one by one or in batches. */
+/**
+ * Decides whether a front-end accepts an order, alone or in a batch, given the caller and the market's rules version.
+ */
 
 import type { OrderRequest } from "../../../features/orders/order-request.ts";
 import { correctionsSince, integritySince, stockSince } from "../../../market/versions.ts";
@@ -12,7 +14,7 @@ const sellOrdersForbidden = problem(
   "Orders of type sell need a key with the scopes checkout and stock.",
 );
 
-/** The properties of orders that decide whether they are accepted at present. */
+/** The features that an order or batch uses which need a certain rules version or permission. */
 export interface OrderTraits {
   readonly namesSku: boolean;
   readonly namesLocations: boolean;
@@ -34,9 +36,11 @@ export function orderTraits({ lines, side, sourcing, adjustments, metadata }: Or
 }
 
 /**
- * Returns the error if these orders cannot be accepted at present. The market may not support their fields yet. Only
- * the shop sets adjustments. The market may also let only clients with its token or the scope `stock` sell, which
- * raises a stock.
+ * Returns an error if these orders cannot be accepted. There are three causes:
+ * - The market's rules version does not support one of their fields yet.
+ * - They have adjustments, which only the shop may set.
+ * - They are sell orders, which raise the stock, and `--guard-sells` limits those to the operator and the `stock`
+ *   scope.
  */
 export function ordersProblem(
   context: RouteContext,
@@ -55,7 +59,8 @@ export function ordersProblem(
     (hasAdjustments ? caller.lacks(allowOperators("checkout")) : undefined);
   if (refused !== undefined) return refused;
   if (context.config.guardsSells !== true || !sells) return undefined;
-  // A market without a token may have been opened since its start.
+  // Refuse strangers explicitly: a market without an operator token may have been switched to open access since it
+  // started.
   return (
     caller.lacks(allowOperators("stock")) ?? (caller.actor === undefined ? sellOrdersForbidden : undefined)
   );

@@ -50,14 +50,14 @@ export const orderRefusals: Views["refusals"] = {
     meaning: "The customer has as many units as are allowed.",
     facts: { ...itemFacts, ...quantityFacts, ...productFacts },
     message: ({ name, product = name, requested, available }) =>
-      `This customer can have ${available} more of ${quote(product)}, not ${requested}.`,
+      `The order exceeds the limit per customer: this customer can have ${available} more of ${quote(product)}, not ${requested}.`,
   },
   "price-changed": {
     status: 409,
     meaning: "The price is beyond the order's limit.",
     facts: { ...itemFacts, priceMinor: integer, limitMinor: integer },
     message: ({ name, priceMinor, limitMinor }, { renderer: { digits, currency } }) =>
-      `${quote(name)} costs ${decimal(priceMinor, digits)} ${currency}, beyond the limit of ${decimal(limitMinor, digits)}.`,
+      `${quote(name)} costs ${decimal(priceMinor, digits)} ${currency}, which is beyond the order's price limit of ${decimal(limitMinor, digits)}.`,
   },
   "invalid-adjustments": {
     status: 422,
@@ -83,7 +83,7 @@ export const orderRefusals: Views["refusals"] = {
     status: 409,
     meaning: "The order is of type `sell`, so its cancellation frees no units.",
     message:
-      "This order sold units to the market, so cancelling it frees none to write off. Leave restock out.",
+      "This order is of type sell, so cancelling it returns no units that could be written off. Leave out the field restock.",
   },
   "already-cancelled": {
     status: 409,

@@ -1,4 +1,7 @@
-/** The field by which a return, a cancellation or a release writes its units off. */
+/**
+ * The request field `restock`. With `false`, a return, cancellation or release writes its units off instead of
+ * restocking them.
+ */
 import { flag } from "../../http/schemas/fields.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
 
@@ -6,6 +9,8 @@ export const restock = optional(
   describe("`false`: the units are written off, instead of being sold again.", flag),
 );
 
-/** Builds the command's write-off field. It is absent by default, so that older rules understand the command. */
+/**
+ * Builds a command's `writeOff` field. It is absent by default, so that older rules versions can decode the command.
+ */
 export const writeOffUnlessRestocked = (isRestocked = true): { readonly writeOff?: true } =>
   isRestocked ? {} : { writeOff: true };

@@ -48,7 +48,7 @@ export const returnFields = {
   ),
 };
 
-/** What `readReturn` refuses, as a JSON schema. */
+/** A JSON Schema for the combination that `readReturn` refuses: `restock: false` together with a `location`. */
 export const writeOffWithLocation = {
   required: ["restock", "location"],
   properties: { restock: { const: false } },

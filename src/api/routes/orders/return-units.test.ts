@@ -14,7 +14,7 @@ interface Change {
   readonly stock: readonly { readonly quantity: number }[];
 }
 
-test("a partial return appears in every later reply about the order", async () => {
+test("partial returns are listed when the order is read later, and no more units can be returned than were bought", async () => {
   await world.post("/orders", { lines: [{ name: "FishCo", quantity: 5 }] });
   const back = { lines: [{ line: 0, quantity: 2 }] };
   assert.equal((await world.post("/orders/0/return", back)).status, 200);

@@ -1,4 +1,4 @@
-/** Returns over HTTP. */
+/** The HTTP route that records a return of some units of an order. */
 
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";

@@ -1,4 +1,4 @@
-/** How orders appear in paths and replies. */
+/** The schemas of orders in URL paths and replies. */
 
 import type { OrderNumber } from "../../../lib/units.ts";
 import { orderNumber } from "../../../lib/units.ts";
@@ -35,7 +35,7 @@ export const orderInPath: PathParameter<OrderNumber> = {
   },
 };
 
-/** 128 bits that prove that the client may see something. */
+/** The schema of a secret, such as a hold's id or an order's secret: 128 bits as hexadecimal digits. */
 export const secret = annotate(anyText, { pattern: "^[0-9a-f]{32}$" });
 
 const sourceLocations = describe(
@@ -186,7 +186,7 @@ export const orderDetails = {
   ),
 };
 
-/** The events of orders in the feed. */
+/** The schemas of an order's later events (shipments, refunds, changed metadata) in the change feed. */
 export const eventSchemas = {
   "order-fulfilled": {
     fulfillment: reply({ number: integer, ...fulfillment }, { location: string, tracking: string }),

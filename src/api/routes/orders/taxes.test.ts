@@ -6,7 +6,7 @@ const vat = { kind: "tax", label: "VAT", amountMinor: 1900 };
 const one = [{ line: 0, quantity: 1 }];
 const reverse = "POST /orders/0/refunds/reverse";
 
-/** Order 0 is placed on the first day, and the clock then shows the second. */
+/** Starts a shop, places order 0 on 1 March 2027, and then sets the clock to 2 March. */
 async function withOrder(
   t: TestContext,
   adjustments: readonly object[],
@@ -36,7 +36,7 @@ const vatOf = (collectedMinor: number, refundedMinor: number) => ({
   taxes: [{ label: "VAT", collectedMinor, refundedMinor, netMinor: collectedMinor - refundedMinor }],
 });
 
-test("a cancellation refunds tax on the day of the cancellation, and a reversal leaves that day's report unchanged", async (t) => {
+test("the sales report counts a cancellation's tax refund on the day of the cancellation, even if the refund is reversed later", async (t) => {
   const { ok, refused, onDay, report, exported, quantities } = await withOrder(t, [vat]);
   const taxes = [{ label: "VAT", included: false, amountMinor: 1900 }];
   const cancelled = { refundId: 1, refundMinor: 11_900, refundBreakdown: { goodsMinor: 10_000, taxes } };
@@ -71,7 +71,7 @@ test("a cancellation refunds tax on the day of the cancellation, and a reversal 
   ]);
 });
 
-test("an item that is exchanged for another size is taxed only once", async (t) => {
+test("when an item is exchanged for another, the sales report and the payments export count its tax only once", async (t) => {
   const { ok, refused, report, exported } = await withOrder(t, [vat]);
   await ok("POST /orders/0/exchange", { return: one, ...linesOf({ Coat: 1 }), adjustments: [vat] });
   assert.partialDeepStrictEqual(await report(), { total: vatOf(3800, 1900) });
@@ -83,7 +83,7 @@ test("an item that is exchanged for another size is taxed only once", async (t) 
   await refused("refund-exchanged", reverse, { refundId: 1 });
 });
 
-test("a code for free shipping does not lower the refund of an item", async (t) => {
+test("a free-shipping discount does not lower the refund for a returned item", async (t) => {
   const free = { kind: "discount", amountMinor: -6, of: "shipping" };
   const { ok, refused } = await withOrder(t, [{ kind: "shipping", amountMinor: 6 }, free], { Cap: 2 });
   assert.equal((await ok("POST /orders/0/return", { lines: one })).refundedMinor, 60);
@@ -95,7 +95,7 @@ test("a code for free shipping does not lower the refund of an item", async (t) 
   await refused("malformed", "POST /orders/0/refunds", { refundMinor: 1, line: 0, of: "fee" });
 });
 
-test("a market with the rules of version 0.4 accepts nothing that its replicas cannot read", async (t) => {
+test("under rules version 9, taxes on shipping, refunds for one line and refund reversals get 503", async (t) => {
   const { ok, refused } = await shopFor(t, { rules: 9 });
   const [fish, taxed] = [linesOf({ FishCo: 1 }), { adjustments: [{ ...vat, of: "shipping" }] }];
   await ok("POST /orders", fish);
@@ -110,7 +110,7 @@ test("a market with the rules of version 0.4 accepts nothing that its replicas c
     await refused("unavailable", request, body);
 });
 
-test("a report combines all taxes beyond the 100 largest, and the export writes each tax label as text", async (t) => {
+test("the sales report combines all taxes beyond the 100 largest into one entry", async (t) => {
   const many = Array.from({ length: 103 }, (_, i) => ({ ...vat, label: `=${i}`, amountMinor: i + 1 }));
   const { report, exported } = await withOrder(t, many);
   assert.partialDeepStrictEqual(await report(), {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-test("tracking can be corrected and removed, and is erased with the customer", async (t) => {
+test("a parcel's tracking text can be corrected and removed, and is erased together with the customer", async (t) => {
   const { ok, add, refused } = await shopFor(t);
   const route = "POST /orders/0/fulfillments/tracking";
   const change = async (tracking: string | null) =>

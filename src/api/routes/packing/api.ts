@@ -1,4 +1,7 @@
-/** The routes with which packers list orders, record parcels and upload tracking. No reply includes amounts of money. */
+/**
+ * The routes with which warehouse staff list orders to ship, record parcels and upload tracking numbers. No reply has
+ * prices.
+ */
 
 import type { OrderNumber } from "../../../lib/units.ts";
 import { packingOrder } from "../../../market/changes/packing-order.ts";
@@ -86,7 +89,10 @@ const importInterrupted = problem(
   "No answer came in time, so only some parcels may be recorded. Import the file again: none is recorded twice.",
 );
 
-/** Answers a request whose handler has thrown. */
+/**
+ * Returns an error handler that answers the request: with `timedOut` if the market did not respond, and otherwise with
+ * 500.
+ */
 const onFailure =
   (call: Call, timedOut: Problem) =>
   (error: unknown): void => {

@@ -1,6 +1,7 @@
 /**
- * `POST /to-ship/import`. A parcel is the rows with the same order and tracking text. Each is a command of its own, which the
- * market refuses if the order has that text already, so an interrupted import can be repeated.
+ * `POST /to-ship/import`: records shipments from a spreadsheet. Rows with the same order number and tracking text form
+ * one parcel. Each parcel is a separate command, which the market refuses if the order already has that tracking text.
+ * So an interrupted import can safely be repeated.
  */
 import type { Refusal } from "../../../app/schema.ts";
 import { linesToShip } from "../../../features/orders/fulfillments.ts";
@@ -27,12 +28,12 @@ type ImportCall = Call<undefined, { readonly dryRun?: boolean }>;
 
 const ordersAtOnce = 32;
 
-/** Returns an error message if the rows contradict each other. */
+/** Builds the `fulfill` command for one parcel's rows. Returns an error message if the rows contradict each other. */
 function shipmentOf(state: OrderState, rows: readonly ParcelRow[]) {
   const { order, tracking = "", location } = rows[0] as ParcelRow;
   const lines = rows.flatMap(({ units }) => units ?? []);
   if (repeatsLine(lines) || (lines.length > 0 && lines.length < rows.length))
-    return "The rows with this tracking text overlap. Give each line of the order one row.";
+    return "Several rows with this tracking text ship the same line of the order. Give each line exactly one row.";
   const isOneLocation = new Set(rows.map((row) => foldName(row.location ?? ""))).size === 1;
   const { parts } = packingOrder(state);
   const isAsBooked = ({ units, location: named }: ParcelRow): boolean =>
@@ -50,7 +51,7 @@ function shipmentOf(state: OrderState, rows: readonly ParcelRow[]) {
   } as const;
 }
 
-/** The order with these units shipped, for checking its next parcel. */
+/** Returns a copy of the order in which these units are shipped, so that its next parcel can be checked against it. */
 function withShipped(state: OrderState, lines: LineQuantities): OrderState {
   const last = { position: position(Number.MAX_SAFE_INTEGER), at: 0 };
   const event = {
@@ -64,7 +65,9 @@ function withShipped(state: OrderState, lines: LineQuantities): OrderState {
   return { ...state, events: [...(state.events ?? []), event] };
 }
 
-/** Returns the order's new state, or why the parcel is not shipped. */
+/**
+ * Records one parcel, or only checks it in a dry run. Returns the order's new state, or the reason why it was refused.
+ */
 async function shipParcel(
   { context, http, query }: ImportCall,
   state: OrderState,
@@ -108,7 +111,10 @@ async function shipOrder(
   return { order, outcomes, isPartial: hasParcel && state && fulfillmentOf(state) === "partial" };
 }
 
-/** Rejects with `TableUnavailable` if the market stops answering. */
+/**
+ * Handles an uploaded table of parcels, and answers the request. Rejects with `TableUnavailable` if the market stops
+ * answering.
+ */
 export async function importParcels(call: ImportCall): Promise<void> {
   const { context, http, query } = call;
   http.request.socket.setTimeout(importLimits.replyMs);

@@ -4,7 +4,7 @@ import { BazaarClient } from "../../../client/client.ts";
 import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 import { addKey, bearer } from "../access/access.test-support.ts";
 
-test("a packer", async (t) => {
+test("the /to-ship routes, used by warehouse staff whose API key has only the `fulfill` scope", async (t) => {
   const { ok, add, refused, world } = await shopFor(t);
   const { secret } = await addKey(world, "fulfill");
   const packer = bearer(secret);
@@ -31,124 +31,142 @@ test("a packer", async (t) => {
   await ok("POST /orders/1/refunds", { refundMinor: 100 });
   await buy({ Download: 1 });
 
-  await t.test("can ship orders but sees no amounts, even in a replayed reply", async () => {
-    const ship = () =>
-      ok(
-        "POST /to-ship/0/fulfillments",
-        { lines: [{ line: 0, quantity: 1 }] },
-        { ...packer, "idempotency-key": "a" },
+  await t.test(
+    "a key with the `fulfill` scope can ship orders, but sees no prices, even in a replayed reply",
+    async () => {
+      const ship = () =>
+        ok(
+          "POST /to-ship/0/fulfillments",
+          { lines: [{ line: 0, quantity: 1 }] },
+          { ...packer, "idempotency-key": "a" },
+        );
+      const read = (path: string) => ok(`GET ${path}`, undefined, packer);
+      const seen = [
+        await ship(),
+        await ship(),
+        await client.changeParcelTracking(0, { id: 1, tracking: "DHL 1" }),
+        await client.shipParcel(1),
+        await client.cancelParcel(1, { id: 1 }),
+        await read("/to-ship"),
+        await read("/to-ship/0"),
+      ];
+      assert.partialDeepStrictEqual(seen, [
+        { kind: "fulfilled", order: { number: 1, fulfillment: "fulfilled" } },
+        { kind: "changed", order: { number: 1, fulfillment: "unfulfilled" } },
+      ]);
+      assert.doesNotMatch(JSON.stringify(seen), /Minor|price|"total"/);
+      assert.doesNotMatch(
+        JSON.stringify([await read("/stocks/LP"), await read("/stocks")]),
+        /volume|unitsSold/,
       );
-    const read = (path: string) => ok(`GET ${path}`, undefined, packer);
-    const seen = [
-      await ship(),
-      await ship(),
-      await client.changeParcelTracking(0, { id: 1, tracking: "DHL 1" }),
-      await client.shipParcel(1),
-      await client.cancelParcel(1, { id: 1 }),
-      await read("/to-ship"),
-      await read("/to-ship/0"),
-    ];
-    assert.partialDeepStrictEqual(seen, [
-      { kind: "fulfilled", order: { number: 1, fulfillment: "fulfilled" } },
-      { kind: "changed", order: { number: 1, fulfillment: "unfulfilled" } },
-    ]);
-    assert.doesNotMatch(JSON.stringify(seen), /Minor|price|"total"/);
-    assert.doesNotMatch(
-      JSON.stringify([await read("/stocks/LP"), await read("/stocks")]),
-      /volume|unitsSold/,
-    );
-    await refused("forbidden", "POST /orders/0/fulfillments", {}, packer);
-    await refused("order-not-found", "GET /to-ship/2", undefined, packer);
-    await refused("malformed", `GET ${table}&payments=true`, undefined, packer);
-    await refused("forbidden", "GET /orders?format=csv&shipping=false", undefined, packer);
-  });
-
-  await t.test("sees only unshipped parts that require shipping, and which orders are refunded", async () => {
-    const { orders, next = "" } = await client.ordersToShip({ limit: 1 });
-    assert.deepEqual(
-      orders.flatMap(({ parts }) => parts.map(({ name, quantity }) => `${quantity} ${name}`)),
-      ["2 LP", "2 LP"],
-    );
-    assert.partialDeepStrictEqual(await client.ordersToShip({ after: next }), {
-      orders: [{ number: 1, fullyRefunded: true }],
-      next: undefined,
-    });
-    assert.deepEqual((await exported()).replace(/,20\S+?Z,/g, ",,").split("\r\n"), [
-      "order_number,at,customer,line,item,sku,quantity,location,parts,fully_refunded,tracking,metadata.address,metadata.note,other_metadata",
-      `0,,ann,0,LP,LP-1,2,default,2 x LP (default),,,"1 High St\nYork",'=1+1,`,
-      `0,,ann,2,Set,,1,default,2 x LP (default),,,"1 High St\nYork",'=1+1,`,
-      "1,,,0,LP,LP-1,1,default,1 x LP (default),yes,,,,",
-      "",
-    ]);
-  });
-
-  await t.test("imports the export with tracking filled in", async () => {
-    assert.partialDeepStrictEqual(await client.importParcels(await exported()), { shipped: 0, skipped: 3 });
-    const file = (await exported()).replace(/\),(yes)?,/g, "$&DHL 2");
-    for (const dryRun of [true, false])
-      assert.partialDeepStrictEqual(await client.importParcels(file, { dryRun }), {
-        shipped: 1,
-        problems: [{ order: 1 }],
-      });
-    assert.partialDeepStrictEqual(await ok("GET /orders/0"), {
-      fulfillment: "fulfilled",
-      fulfillments: [{ id: 2, tracking: "DHL 2" }],
-    });
-  });
-
-  await t.test("ships no parcel twice, even after its tracking was corrected", async () => {
-    await buy({ LP: 3 });
-    const file = Buffer.from(
-      "\ufeffLabels\r\nOrder #;Tracking Number;Line;Qty\r\n#3;0034;0;1\r\n3;0035;0;3\r\n99;X;;\r\n",
-      "utf16le",
-    );
-    const problems = [
-      { line: 4, order: 3 },
-      { line: 5, order: 99 },
-    ];
-    for (const dryRun of [true, false])
-      assert.partialDeepStrictEqual(await client.importParcels(file, { dryRun }), {
-        shipped: 1,
-        partial: [3],
-        problems,
-      });
-    await client.changeParcelTracking(3, { id: 1, tracking: "0043" });
-    assert.partialDeepStrictEqual(await client.importParcels(file), {
-      shipped: 0,
-      unchanged: 1,
-      partial: [3],
-    });
-  });
-
-  await t.test("gets the errors of an invalid file, and none of its parcels is shipped", async () => {
-    for (const [row, expected] of [
-      ["3,3.4E+19", /Line 3: A spreadsheet/],
-      ["three,B", /not an order number/],
-      ["3,B,moon", /moon/],
-      ["3,B,,1", /both line and quantity/],
-      ['3,"B', /quotation mark/],
-      [`3,${"B".repeat(999)}`, /tracking/],
-      ["3,B\n".repeat(10_000), /more than 10000 rows/],
-    ] as const) {
-      const result = await client.importParcels(`order,tracking,location,quantity\n3,A\n${row}`);
-      assert.match(result.kind === "refused" ? result.message : "", expected);
-    }
-    assert.equal((await ok("GET /orders/3")).fulfillments.length, 1);
-  });
-
-  await t.test("is directed to the location that still has a unit", async () => {
-    await ok("POST /locations", { name: "south" });
-    await add("Mug", { quantity: 1, requiresShipping: true });
-    await ok("PATCH /stocks/Mug", { delta: 1, location: "south" });
-    await buy({ Mug: 1 });
-    await buy({ Mug: 1 });
-    assert.match(await exported(), /^5,.*Mug \(south\)/m);
-    await client.importParcels("order,tracking,location\n4,C,South");
-    assert.match(await exported(), /^5,.*Mug \(default\)/m);
-  });
+      await refused("forbidden", "POST /orders/0/fulfillments", {}, packer);
+      await refused("order-not-found", "GET /to-ship/2", undefined, packer);
+      await refused("malformed", `GET ${table}&payments=true`, undefined, packer);
+      await refused("forbidden", "GET /orders?format=csv&shipping=false", undefined, packer);
+    },
+  );
 
   await t.test(
-    "sees that the rest of an exchanged order was refunded, but still ships its free item",
+    "the list of orders to ship has only the unshipped units that require shipping, and marks fully refunded orders",
+    async () => {
+      const { orders, next = "" } = await client.ordersToShip({ limit: 1 });
+      assert.deepEqual(
+        orders.flatMap(({ parts }) => parts.map(({ name, quantity }) => `${quantity} ${name}`)),
+        ["2 LP", "2 LP"],
+      );
+      assert.partialDeepStrictEqual(await client.ordersToShip({ after: next }), {
+        orders: [{ number: 1, fullyRefunded: true }],
+        next: undefined,
+      });
+      assert.deepEqual((await exported()).replace(/,20\S+?Z,/g, ",,").split("\r\n"), [
+        "order_number,at,customer,line,item,sku,quantity,location,parts,fully_refunded,tracking,metadata.address,metadata.note,other_metadata",
+        `0,,ann,0,LP,LP-1,2,default,2 x LP (default),,,"1 High St\nYork",'=1+1,`,
+        `0,,ann,2,Set,,1,default,2 x LP (default),,,"1 High St\nYork",'=1+1,`,
+        "1,,,0,LP,LP-1,1,default,1 x LP (default),yes,,,,",
+        "",
+      ]);
+    },
+  );
+
+  await t.test(
+    "importing the shipping export with its tracking column filled in records the parcels",
+    async () => {
+      assert.partialDeepStrictEqual(await client.importParcels(await exported()), { shipped: 0, skipped: 3 });
+      const file = (await exported()).replace(/\),(yes)?,/g, "$&DHL 2");
+      for (const dryRun of [true, false])
+        assert.partialDeepStrictEqual(await client.importParcels(file, { dryRun }), {
+          shipped: 1,
+          problems: [{ order: 1 }],
+        });
+      assert.partialDeepStrictEqual(await ok("GET /orders/0"), {
+        fulfillment: "fulfilled",
+        fulfillments: [{ id: 2, tracking: "DHL 2" }],
+      });
+    },
+  );
+
+  await t.test(
+    "importing a table of parcels again ships nothing twice, even after a tracking text was corrected",
+    async () => {
+      await buy({ LP: 3 });
+      const file = Buffer.from(
+        "\ufeffLabels\r\nOrder #;Tracking Number;Line;Qty\r\n#3;0034;0;1\r\n3;0035;0;3\r\n99;X;;\r\n",
+        "utf16le",
+      );
+      const problems = [
+        { line: 4, order: 3 },
+        { line: 5, order: 99 },
+      ];
+      for (const dryRun of [true, false])
+        assert.partialDeepStrictEqual(await client.importParcels(file, { dryRun }), {
+          shipped: 1,
+          partial: [3],
+          problems,
+        });
+      await client.changeParcelTracking(3, { id: 1, tracking: "0043" });
+      assert.partialDeepStrictEqual(await client.importParcels(file), {
+        shipped: 0,
+        unchanged: 1,
+        partial: [3],
+      });
+    },
+  );
+
+  await t.test(
+    "a table of parcels with an invalid row is refused with the reason, and none of its parcels is shipped",
+    async () => {
+      for (const [row, expected] of [
+        ["3,3.4E+19", /Line 3: A spreadsheet/],
+        ["three,B", /not an order number/],
+        ["3,B,moon", /moon/],
+        ["3,B,,1", /both line and quantity/],
+        ['3,"B', /quotation mark/],
+        [`3,${"B".repeat(999)}`, /tracking/],
+        ["3,B\n".repeat(10_000), /more than 10000 rows/],
+      ] as const) {
+        const result = await client.importParcels(`order,tracking,location,quantity\n3,A\n${row}`);
+        assert.match(result.kind === "refused" ? result.message : "", expected);
+      }
+      assert.equal((await ok("GET /orders/3")).fulfillments.length, 1);
+    },
+  );
+
+  await t.test(
+    "the shipping export names another location for an order whose booked unit a different parcel took",
+    async () => {
+      await ok("POST /locations", { name: "south" });
+      await add("Mug", { quantity: 1, requiresShipping: true });
+      await ok("PATCH /stocks/Mug", { delta: 1, location: "south" });
+      await buy({ Mug: 1 });
+      await buy({ Mug: 1 });
+      assert.match(await exported(), /^5,.*Mug \(south\)/m);
+      await client.importParcels("order,tracking,location\n4,C,South");
+      assert.match(await exported(), /^5,.*Mug \(default\)/m);
+    },
+  );
+
+  await t.test(
+    "a partly exchanged order counts as fully refunded once the rest is refunded, unless it still has a free item to ship",
     async () => {
       await add("Sticker", { quantity: 5, priceMinor: 0, requiresShipping: true });
       const [refunded, gift] = [await buy({ LP: 2 }), await buy({ LP: 1, Sticker: 1 })];
@@ -163,14 +181,17 @@ test("a packer", async (t) => {
     },
   );
 
-  await t.test("ships no parcel twice after its tracking was erased", async () => {
-    const { number } = await buy({ LP: 2 }, { customer: "eve" });
-    const file = `order,line,quantity,tracking\n${number},0,1,DHL 77\n`;
-    assert.partialDeepStrictEqual(await client.importParcels(file), { shipped: 1 });
-    await ok("POST /customers/forget", { customer: "eve" });
-    assert.partialDeepStrictEqual(await client.importParcels(file), {
-      shipped: 0,
-      problems: [{ order: number }],
-    });
-  });
+  await t.test(
+    "importing a table of parcels again ships nothing twice, even after the tracking texts were erased with the customer",
+    async () => {
+      const { number } = await buy({ LP: 2 }, { customer: "eve" });
+      const file = `order,line,quantity,tracking\n${number},0,1,DHL 77\n`;
+      assert.partialDeepStrictEqual(await client.importParcels(file), { shipped: 1 });
+      await ok("POST /customers/forget", { customer: "eve" });
+      assert.partialDeepStrictEqual(await client.importParcels(file), {
+        shipped: 0,
+        problems: [{ order: number }],
+      });
+    },
+  );
 });

@@ -26,7 +26,10 @@ export interface ParcelRow {
   readonly units?: { readonly line: number; readonly quantity: number };
 }
 
-/** The headings of each column, in lower case and with letters only. The first that a file has is read. */
+/**
+ * The accepted headings for each column, in lower case and with letters only. If a file has several, the earliest
+ * listed wins.
+ */
 const headings = {
   order: ["ordernumber", "orderno", "order", "orderid"],
   tracking: ["trackingnumber", "trackingno", "trackingcode", "trackingid", "tracking"],
@@ -98,7 +101,10 @@ async function readRows(
   return rows;
 }
 
-/** If the file is a workbook, the first sheet with both required columns is read. */
+/**
+ * Parses a CSV or Excel file into parcel rows and problems. In a workbook, the first sheet with both required columns
+ * is read.
+ */
 export async function readParcelFile(file: Uint8Array): Promise<readonly (ParcelRow | FileProblem)[]> {
   const sheets = isWorkbook(file) ? await readWorkbook(file) : [{ bytes: file }];
   if ("problem" in sheets) return [sheets];

@@ -1,4 +1,4 @@
-/** Reports over HTTP. */
+/** The HTTP route for the sales report, `GET /reports/sales`. */
 
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
@@ -24,7 +24,10 @@ const tax = reply(
   { label: string, other: describe("It sums the taxes beyond the 100 largest.", boolean) },
 );
 
-/** Absent until the market has version 9 of the rules. `taxes` needs version 10. */
+/**
+ * The schema of an amount of money in the report. These amounts are absent before rules version 9, and `taxes` before
+ * version 10.
+ */
 const amount = (meaning: string) => optional(describe(meaning, integer));
 const paymentFields = {
   discountMinor: amount("Discounts, as a negative amount."),

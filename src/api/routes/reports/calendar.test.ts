@@ -20,7 +20,7 @@ const days = [
   // This zone's clocks change by half an hour.
   ["Australia/Lord_Howe", "2024-10-06", "2024-10-05T13:30", 23.5, 24],
   ["Australia/Lord_Howe", "2024-04-07", "2024-04-06T13:00", 24.5, 24],
-  // Midnight is skipped, and repeated.
+  // In Havana, daylight saving time skips midnight in March, and repeats it in November.
   ["America/Havana", "2024-03-10", "2024-03-10T05:00", 23, 23],
   ["America/Havana", "2024-11-03", "2024-11-03T04:00", 25, 25],
   // The clocks went from 00:01 back to 23:01.
@@ -38,7 +38,7 @@ for (const [name, date, begins, hours, periods] of days)
     assert.deepEqual([byHour[0], byHour.at(-1), byHour.length - 1], [first, first + 4 * hours, periods]);
   });
 
-test("in any zone, each day's period begins when the zone's calendar turns to that day", () => {
+test("in any time zone, each day of a report begins exactly when the local date changes", () => {
   const names = fc.constantFrom(...Intl.supportedValuesOf("timeZone"));
   const firstDays = fc.integer({ min: dayOf("2012-01-01"), max: dayOf("2040-01-01") });
   fc.assert(

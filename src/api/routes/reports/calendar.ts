@@ -1,6 +1,7 @@
 /**
- * The days and hours of a time zone, as quarters of an hour since the Unix epoch. Since 1980, every zone's offset from UTC
- * is a multiple of 15 minutes. A day is a date of the calendar, counted from 1 January 1970.
+ * Computes where a time zone's days and hours begin. Times are measured in *quarters*: 15-minute intervals since the
+ * Unix epoch. That suffices, because since 1980 every zone's offset from UTC is a multiple of 15 minutes. Calendar
+ * dates are numbered in days from 1 January 1970.
  */
 
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
@@ -12,14 +13,14 @@ const quartersPerDay = dayMs / quarterMs;
 const quartersPerHour = 4;
 
 export interface TimeZone {
-  /** How many quarters the zone's clocks are ahead of UTC when this quarter begins. */
+  /** The zone's offset from UTC at the start of this 15-minute interval, itself in units of 15 minutes. */
   offsetAt(quarter: number): number;
 }
 
 /** Only zone names are allowed, because Intl would also accept an offset of any number of minutes. */
 export const zoneName = /^[A-Z][\w/+-]{1,63}$/;
 
-/** Undefined if the IANA database has no zone of this name. */
+/** Looks up a time zone by its IANA name. Returns undefined if there is no such zone. */
 export function findTimeZone(timeZone: string): TimeZone | undefined {
   if (!zoneName.test(timeZone)) return undefined;
   try {
@@ -43,8 +44,8 @@ export function dayAt(zone: TimeZone, unixMs: number): number {
 }
 
 /**
- * A faster `offsetAt` for ascending quarters from `first`. It saves slow Intl calls, because no zone changes its offset
- * twice a day.
+ * Returns a faster `offsetAt`, which must be called with ascending times from `first` on. It avoids most of the slow
+ * Intl calls by assuming that no zone changes its offset twice in a day.
  */
 function offsetsFrom(zone: TimeZone, first: number): TimeZone["offsetAt"] {
   let offset = zone.offsetAt(first);
@@ -61,8 +62,8 @@ function offsetsFrom(zone: TimeZone, first: number): TimeZone["offsetAt"] {
 }
 
 /**
- * The periods of the days `from` to `to`, both included. An hour or a day that the zone's clocks skip has no period. An
- * hour that they repeat has two.
+ * Returns the boundaries of the hours or days from day `from` to day `to`, both included. An hour or a day that the
+ * zone's clocks skip gets no period, and an hour that they repeat gets two.
  */
 export function periodsOf(zone: TimeZone, from: number, to: number, by: "hour" | "day"): PeriodBounds {
   const bounds: number[] = [];
@@ -74,7 +75,7 @@ export function periodsOf(zone: TimeZone, from: number, to: number, by: "hour" |
     const [localDay, localHour] = [Math.floor(local / quartersPerDay), Math.floor(local / quartersPerHour)];
     const beginsHour = local % quartersPerHour === 0 || localHour !== hour;
     if (localDay > day || (by === "hour" && day >= from && beginsHour)) bounds.push(quarter);
-    // Clocks may be set back across midnight.
+    // Never let the day go backwards, although clocks may be set back across midnight.
     day = Math.max(day, localDay);
     hour = localHour;
   }

@@ -1,4 +1,4 @@
-/** The parameters of `GET /reports/sales`, and the periods that they ask for. */
+/** Parses the parameters of `GET /reports/sales`, and computes the hours or days that the report is divided into. */
 
 import { present } from "../../../lib/assert.ts";
 import { dayMs, parseIsoTime } from "../../../lib/iso-time.ts";
@@ -41,7 +41,10 @@ export const reportQuery = {
 
 const dateOf = (days: number): string => new Date(days * dayMs).toISOString().slice(0, 10);
 
-/** `nowMs`: Unix milliseconds. */
+/**
+ * Returns the boundaries of the requested hours or days, or an error. `nowMs` (Unix milliseconds) determines today's
+ * date.
+ */
 export function requestedPeriods(query: ValuesOf<typeof reportQuery>, nowMs: number): PeriodBounds | Problem {
   const zone = query.timeZone ?? present(findTimeZone("UTC"), "the zone UTC");
   const today = dayAt(zone, nowMs);

@@ -32,7 +32,7 @@ const cash = (paidMinor: number) => ({
   netMinor: paidMinor,
 });
 
-test("orders count on the day on which they were placed, net of later returns and cancellations", async () => {
+test("the sales report counts orders on the day on which they were placed, net of later returns and cancellations", async () => {
   await post("2027-02-01T00:00Z", "/stocks", { name: "Lamp", priceMinor: 250, quantity: 99 });
   const lamps = (quantity: number) => ({ name: "Lamp", quantity });
   await post("2027-02-28T18:14:59.999Z", "/orders", lamps(1));
@@ -73,7 +73,7 @@ test("a report without a date range covers today", async () => {
   assert.equal(periods.length, 24);
 });
 
-test("reports of the maximum length are served, and an invalid request is refused with advice", async () => {
+test("a sales report can cover 1,096 days, or 92 by hour, and longer or malformed ranges get 400 with advice", async () => {
   assert.equal((await report("from=2027-01-01&to=2029-12-31")).periods.length, 1_096);
   assert.equal((await report("from=2027-07-01&to=2027-09-30&by=hour")).periods.length, 92 * 24);
   for (const [query, message] of [
@@ -93,7 +93,7 @@ test("reports of the maximum length are served, and an invalid request is refuse
   }
 });
 
-test("report and order-history queries are never sent to a replica of an older version", async (t) => {
+test("sales reports and order histories get 503 while a replica runs an older version that cannot answer them", async (t) => {
   const older = await worldFor(t, {
     prepare(replica) {
       replica.protocol = protocolSince.claims;

@@ -1,4 +1,7 @@
-/** `GET /reports/sales`. The front-end turns days into periods, and a follower sums them. */
+/**
+ * `GET /reports/sales`. The front-end converts the requested days into time ranges, and a follower sums the orders in
+ * each.
+ */
 
 import { marketNow } from "../../../lib/market-clock.ts";
 import { addCash, type CashTotals, noCash } from "../../../market/revenue/cash-totals.ts";
@@ -22,7 +25,7 @@ import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { type reportQuery, requestedPeriods } from "./report-query.ts";
 
-/** Reports that a front-end serves at once. Beyond this they get a 503. */
+/** Maximum number of reports that a front-end serves at once. Further requests get a 503. */
 const concurrentMax = 16;
 
 const reportUnavailable = problem(
@@ -64,7 +67,10 @@ export class RevenueReports {
   }
 }
 
-/** The amount paid for goods is the revenue plus the value of the goods returned since. */
+/**
+ * Computes the amounts paid and refunded. Revenue is net of returns, so the value of returned goods is added back to
+ * it.
+ */
 function renderPayments(
   { revenueMinor, returnedMinor }: RevenueTotals,
   { exchangedMinor, ...cash }: CashTotals,
@@ -97,7 +103,9 @@ function renderTax(
   };
 }
 
-/** A sum beyond 2^53 becomes the nearest number, as it would in most readers of JSON. */
+/**
+ * Renders the report as JSON. A sum beyond 2^53 is rounded to the nearest double, as most JSON parsers would do anyway.
+ */
 function render(
   currency: string,
   bounds: PeriodBounds,

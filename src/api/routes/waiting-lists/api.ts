@@ -1,4 +1,7 @@
-/** Waiting lists over HTTP. An entry's id is a secret, because its offer is a hold with the same id. */
+/**
+ * The HTTP routes for waiting lists. An entry's id is a secret, because the entry later becomes a hold with the same
+ * id.
+ */
 
 import { renderHold } from "../../../features/holds/replies.ts";
 import { renderOffers } from "../../../features/waiting-lists/pause.ts";
@@ -215,7 +218,7 @@ export const api = featureApi({
   replies: {
     offers: { show: renderOffers },
     "entries-removed": { show: ({ removed, remaining }) => JSON.stringify({ removed, remaining }) },
-    // The customer is omitted, because a replayed reply has none and must equal the original reply.
+    // Omit the customer: stored replies do not include it, and a replayed reply must equal the original one.
     "waiting-list-entry": {
       show: ({ entry, place }) =>
         renderEntry(withoutCustomer(entry), place === undefined ? "left" : "waiting", place),
@@ -226,7 +229,8 @@ export const api = featureApi({
       status: 409,
       meaning: "The item is not sold out, so it can be bought at once.",
       facts: { name: string },
-      message: ({ name }) => `${quote(name)} is not sold out. Order it, or make a hold.`,
+      message: ({ name }) =>
+        `${quote(name)} is not sold out, so there is no need to join its waiting list. Order it, or make a hold.`,
     },
     "already-waiting": {
       status: 409,
@@ -238,13 +242,13 @@ export const api = featureApi({
     "waiting-list-full": {
       status: 409,
       meaning: "The waiting lists have reached their limit (docs/waiting-lists.md).",
-      message: `A customer can wait for ${listLimits.perCustomer} items, and the market keeps ${listLimits.entries.toLocaleString("en-US")} entries. Remove some first, with POST /waiting-list/remove.`,
+      message: `A waiting-list limit is reached: a customer can wait for at most ${listLimits.perCustomer} items, and the market keeps at most ${listLimits.entries.toLocaleString("en-US")} entries. Remove some entries first, with POST /waiting-list/remove.`,
     },
     "entry-not-found": {
       status: 404,
       meaning: "The waiting list has no such entry.",
       message:
-        "There is no such entry: it has left the list, or has become an offer. To decline an offer, release the hold with the same id.",
+        "There is no such waiting-list entry. It may have been removed, or have become an offer. To decline an offer, release the hold with the same id.",
     },
   },
   changes: {

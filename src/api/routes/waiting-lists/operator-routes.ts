@@ -1,4 +1,4 @@
-/** What operators do to whole waiting lists: pause their offers, and remove many entries. */
+/** The operator's routes for whole waiting lists: pause or resume all offers, and remove many entries at once. */
 import { pauseTable, renderOffers } from "../../../features/waiting-lists/pause.ts";
 import { integritySince } from "../../../market/versions.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";

@@ -23,8 +23,8 @@ async function soldOut(t: TestContext, fields: object = {}) {
   return { ...shop, join, waiting, restock, offered };
 }
 
-describe("a waiting list", { concurrency: true }, () => {
-  test("is offered a cancelled unit immediately, and passes it to the next entry if the offer is declined or expires", async (t) => {
+describe("waiting lists for sold-out items", { concurrency: true }, () => {
+  test("a unit freed by a cancellation is offered to the first waiting customer, and to the next if that offer is released or expires", async (t) => {
     const { ok, refused, join, offered, world } = await soldOut(t, { quantity: 1 });
     await refused("item-available", "POST /waiting-list", { name: "Rare", customer: "ann" });
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 1 });
@@ -51,7 +51,7 @@ describe("a waiting list", { concurrency: true }, () => {
     assert.deepEqual([customer, reference, await ok("GET /waiting-list")], ["cy", "w3", []]);
   });
 
-  test("makes 100 offers per command, and reserves only the remaining entries' units until the next tick", async (t) => {
+  test("a restock makes at most 100 offers at once, and keeps enough units for the other waiting customers until the next tick", async (t) => {
     const { ok, refused, join, restock, offered, world } = await soldOut(t);
     const names = Array.from({ length: 105 }, (_, i) => `c${i}`);
     for (const name of names) await join(name);
@@ -68,7 +68,7 @@ describe("a waiting list", { concurrency: true }, () => {
     assert.deepEqual(await offered(), names);
   });
 
-  test("skips an entry that cannot be filled, without losing that entry's place", async (t) => {
+  test("a waiting customer who wants more units than are available is skipped, but keeps their place in the list", async (t) => {
     const { ok, refused, join, restock, offered, quantities } = await soldOut(t, { maxPerCustomer: 3 });
     await refused("customer-limit", "POST /waiting-list", { name: "Rare", customer: "ann", quantity: 4 });
     await join("ann", { quantity: 3 });
@@ -84,7 +84,7 @@ describe("a waiting list", { concurrency: true }, () => {
     );
   });
 
-  test("makes no offer outside the sale dates, and has priority over other buyers when the sale begins", async (t) => {
+  test("no offers are made before an item's availableFrom, and after it the waiting list has priority over other buyers", async (t) => {
     const { ok, refused, join, restock, offered, world } = await soldOut(t);
     await join("ann");
     await ok("PATCH /stocks/Rare", { availableFrom: "2026-01-01T00:00:05Z" });
@@ -96,7 +96,7 @@ describe("a waiting list", { concurrency: true }, () => {
     assert.deepEqual(await offered(), ["ann"]);
   });
 
-  test("is a single queue for all items that share a stock", async (t) => {
+  test("bundles that use the same item's stock share one waiting list, which is served in order of joining", async (t) => {
     const { add, refused, join, restock, offered } = await soldOut(t);
     for (const name of ["Adult", "Child"]) await add(name, { uses: [{ name: "Rare" }] });
     await join("ann", { name: "Child" });
@@ -107,7 +107,7 @@ describe("a waiting list", { concurrency: true }, () => {
     await refused("already-waiting", "POST /waiting-list", { name: "Adult", customer: "ann" });
   });
 
-  test("shows a buyer only their own entries, applies their limit, and forgets an erased customer", async (t) => {
+  test("a buyer sees only their own waiting-list entries, and gets no offer beyond their limit on held units", async (t) => {
     const { ok, refused, add, join, restock, offered, world } = await soldOut(t);
     await add("Tea", { quantity: 5 });
     const key = await addKey(world, "checkout");
@@ -136,8 +136,8 @@ describe("a waiting list", { concurrency: true }, () => {
   });
 });
 
-describe("a waiting customer's place", { concurrency: true }, () => {
-  test("survives the write-off of a held, a sold and an offered unit", async (t) => {
+describe("a customer's place in a waiting list", { concurrency: true }, () => {
+  test("a customer keeps their place in the waiting list when the unit that was offered to them is written off", async (t) => {
     const { ok, refused, join, restock, offered, waiting, world } = await soldOut(t, { quantity: 2 });
     const one = { name: "Rare", quantity: 1 };
     const [hold, order] = [await ok("POST /holds", one), await ok("POST /orders", one)];
@@ -170,7 +170,7 @@ describe("a waiting customer's place", { concurrency: true }, () => {
     assert.equal((await ok(`POST /holds/${id}/confirm`)).customer, "ann");
   });
 
-  test("is kept when units are released while offers are paused, and nobody else can buy those units", async (t) => {
+  test("while offers are paused, customers whose offers are released keep their places, and nobody else can buy those units", async (t) => {
     const { ok, send, refused, join, restock, offered, waiting, world } = await soldOut(t);
     const client = new BazaarClient({ url: world.url });
     t.after(() => client.close());
@@ -196,7 +196,7 @@ describe("a waiting customer's place", { concurrency: true }, () => {
     assert.deepEqual(await waiting(), ["1 cy 1 Rare"]);
   });
 
-  test("counts all who wait for the same sold-out stock, except for retired items", async (t) => {
+  test("a waiting-list place counts everybody ahead who waits for the same sold-out stock, except those waiting for retired items", async (t) => {
     const { ok, add, join, waiting } = await soldOut(t);
     await add("Hall", { quantity: 9 });
     for (const name of ["Adult", "Child"]) await add(name, { uses: [{ name: "Rare" }] });
@@ -207,7 +207,7 @@ describe("a waiting customer's place", { concurrency: true }, () => {
     assert.deepEqual(await waiting(), ["1 ann 1 Kid", "1 ann 1 A1", "1 ann 1 A2", "1 bob 1 Adult"]);
   });
 
-  test("is removed when they buy in a sale, so a cancelled unit is offered to the next customer", async (t) => {
+  test("a customer who buys the item in a sale is taken off its waiting list, so a cancelled unit goes to the next customer", async (t) => {
     const { ok, join, restock, offered, waiting, world } = await soldOut(t);
     await join("ann", { quantity: 3 });
     await join("bob");
@@ -229,7 +229,7 @@ describe("a waiting customer's place", { concurrency: true }, () => {
   });
 });
 
-test("a write-off removes a bundle's components, and is refused for buyers, unnamed holds and sell orders", async (t) => {
+test("cancelling with `restock: false` writes off a bundle's components, and is refused for sell orders", async (t) => {
   const { ok, refused, add, quantities, world } = await soldOut(t, { quantity: 9 });
   await add("Pair", { uses: [{ name: "Rare", units: 2 }] });
   const { number } = await ok("POST /orders", { name: "Pair", quantity: 3 });

@@ -1,4 +1,4 @@
-/** Sales and their queues over HTTP. */
+/** The HTTP routes for sales and their waiting rooms. */
 
 import { arrivalMax } from "../../../features/orders/admission.ts";
 import { barredUntil } from "../../../features/waiting-room/barriers.ts";
@@ -53,11 +53,17 @@ import {
   seedOf,
 } from "./ticket.ts";
 
-/** The seed is published after this delay, when no front-end issues tickets for the draw any more. */
+/**
+ * The lottery's seed is published this long after a sale opens. By then no front-end still issues tickets for the
+ * lottery.
+ */
 const seedAfterMs = 2_000;
-/** A front-end that has not heard from a leader for this long may be cut off, and sends its buyers to another. */
+/**
+ * A front-end that has not heard from a leader for this long may be partitioned, so it tells queued buyers to try
+ * another.
+ */
 const leaderSilenceMsMax = 10_000;
-/** A buyer who is told to wait this long can do without a connection meanwhile. */
+/** If a buyer is told to wait at least this long before polling again, their connection may be closed meanwhile. */
 const longPauseSeconds = 5;
 
 const leaderUnreachable = problem(
@@ -98,7 +104,7 @@ function renderSaleView(
   return renderSaleReply(context, audience === "staff" ? sale : { ...sale, ...visible }, time, more);
 }
 
-/** Answers the request. `body` renders the complete reply. */
+/** Returns the callback for a read of sales. It answers the request with the JSON or the error that `body` returns. */
 function answerWith(
   { context, http }: Call,
   body: (found: FoundSales) => string | Problem,
@@ -134,7 +140,8 @@ function visitQueue({ context, http, parameter: name, body }: Visit, rooms: Room
         return respondProblem(http, explainRefusal(context, { reason: "sale-not-found", sale: name }));
       if (room === "unavailable") return respondProblem(http, leaderUnreachable);
       const nowMs = context.now();
-      // Record the visit first: the buyer is present even if the request gets no answer.
+      // Record the poll before checking for a leader: the buyer is still in the queue even if this request gets an
+      // error.
       const place = room.visit(customer, ticket, nowMs);
       if (nowMs > room.heardMs + leaderSilenceMsMax) return respondProblem(http, leaderUnreachable);
       rooms.answers[place.status]++;
@@ -145,7 +152,10 @@ function visitQueue({ context, http, parameter: name, body }: Visit, rooms: Room
   );
 }
 
-/** The ticket names the customer, so it is added to the reply here, and stays off the log. */
+/**
+ * Admits a customer past the queue. The ticket contains the customer's name, so it is added to the reply here, and
+ * never stored in the log.
+ */
 function admitCustomer(
   call: Call<string, unknown, { readonly customer: string }>,
   found: FoundSales | undefined,
@@ -299,18 +309,18 @@ const admissionAdvice = {
   used: "This customer has used their admission. Join the queue again, without the ticket.",
 } as const;
 
-/** The message for each `why` of the refusal. The caller quotes both names. */
+/** The error message for each cause (`why`) of an `item-protected` refusal. Both names are passed in already quoted. */
 const protectionMessages = {
   "leaves-sale": (item: string, sale: string) =>
-    `${item} would leave the sale ${sale}, and need no ticket. End the sale first. To rename a product, give all its variants the same unused name, or use PATCH /product-groups.`,
+    `This edit would take ${item} out of the running sale ${sale}, so that it could be bought without a ticket. End the sale first. To rename a product, give all its variants the same unused name, or use PATCH /product-groups.`,
   "two-sales": (item: string, sale: string) =>
-    `${item} would need a ticket of the sale ${sale} and one of another sale. End one of them first.`,
+    `This edit would put ${item} into two running sales, ${sale} and another. End one of them first.`,
   "loses-terms": (item: string, product: string) =>
     `${item} would escape the limits or other terms of the product ${product}. Remove those first, or rename the whole product with PATCH /product-groups.`,
   held: (item: string, quota: string) =>
-    `Units of ${item} are held, and ${quota} would not count them. Wait until these holds have ended, or release them.`,
+    `${item} cannot start to use the stock of ${quota} while units of it are held, because that stock would not count them. Wait until these holds have ended, or release them.`,
   "too-large": (_: string, product: string) =>
-    `Renaming ${product} would move too many variants and customers' counts at once. Rename fewer products at a time, or keep this name.`,
+    `Renaming ${product} would change too many variants and per-customer purchase counts at once. Rename fewer products at a time, or keep this name.`,
 } as const;
 
 const saleFacts = { sale: string };
@@ -341,7 +351,7 @@ export const api = featureApi({
       meaning: "The pacing `scarcest` needs a sale with `unitsPerBuyer`.",
       facts: saleFacts,
       message: ({ sale }) =>
-        `The sale ${quote(sale)} cannot reserve units of each item, because a buyer may take any number. Create it with units per buyer (unitsPerBuyer).`,
+        `The sale ${quote(sale)} cannot use the pacing "scarcest", because it does not limit the units per buyer. Create the sale with unitsPerBuyer.`,
     },
     "item-protected": {
       status: 409,

@@ -1,20 +1,32 @@
 /**
- * Computes how many seconds a waiting buyer should pause before polling again. A long pause is allowed only behind a
- * barrier, which guarantees that the buyer is not admitted meanwhile.
+ * Computes how many seconds a waiting buyer should pause before polling again. A long pause is allowed only if the sale
+ * has an admission barrier ahead of the buyer: a promise that their rank will not be admitted before a certain time.
  */
 import { barredUntil, lowestBlockedRank, shortPauseMax } from "../../../features/waiting-room/barriers.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 
-/** A short pause grows by one second for each group of this many buyers ahead. A crowd with few free units polls less often. */
+/**
+ * A buyer's pause grows by one second for every so many buyers ahead. In a crowded sale the number is `perUnit` times
+ * the available units, kept between `crowded` and `usual`, so that buyers poll less often when few units are left.
+ */
 const placesPerSecond = { usual: 200, crowded: 50, perUnit: 0.1 } as const;
-/** Buyers who came before the opening are spread out so that this many poll again per second. */
+/** At a sale's opening, the next polls of the buyers who came early are spread out to this many per second. */
 const returnsPerSecond = 5_000;
-/** A long pause takes this share of the time until the barrier expires. Assumption: clock rates differ by at most 10 %. */
+/**
+ * A long pause lasts a random share, in this range, of the time until the buyer can first be admitted. Assumption:
+ * clock rates differ by at most 10 %.
+ */
 const barrierTimeShare = { min: 0.65, max: 0.9 } as const;
-/** A view's tick may be almost over, and the buyer's return must still be reported to the leader. */
+/**
+ * Long pauses end this much earlier: the last known tick may be almost over, and the buyer's return must still reach
+ * the leader.
+ */
 const marginSeconds = 2;
 
-/** `ageMs`: how long ago the view was requested. `jitter`: a random number from 0 to 1. */
+/**
+ * Returns the pause in seconds: `short`, or longer if an admission barrier allows it. `ageMs` is how long ago the
+ * sale's state was requested from the leader, and `jitter` is a random number from 0 to 1.
+ */
 function pauseOf(
   { sale, ticks }: SaleView,
   ageMs: number,
@@ -27,7 +39,10 @@ function pauseOf(
   return Math.max(1, Math.min(shortPauseMax(sale), Math.round(10 * short) / 10), Math.floor(10 * long) / 10);
 }
 
-/** Everybody is treated as the first in line, because the ranks are still secret. */
+/**
+ * The pause for a buyer before the sale opens. Ranks are still secret then, so everybody is treated as the first in
+ * line.
+ */
 export function pauseBeforeOpening(view: SaleView, ageMs: number, jitter: number, opensIn: number): number {
   return pauseOf(view, ageMs, jitter, 0, opensIn + (jitter * view.waiting) / returnsPerSecond + 0.1);
 }

@@ -6,7 +6,7 @@ import { type Presence, PresenceTable } from "./presence-table.ts";
 
 const salt = 0x9e37_79b9;
 
-test("the presence table and its census match a reference map while a crowd arrives, leaves and returns", () => {
+test("the table of present buyers behaves like a plain Map, and counts them correctly, while a crowd arrives, leaves and returns", () => {
   const [table, model, random] = [new PresenceTable(salt), new Map<number, Presence>(), seededRandom(3)];
   const lots = Array.from({ length: 40_000 }, () => Math.floor(random() * 2 ** 32));
   const [missed, threshold] = [2 ** 20, 2 ** 22];
@@ -37,7 +37,7 @@ test("the presence table and its census match a reference map while a crowd arri
   assert.equal(table.size, model.size);
 });
 
-test("when the whole front of a long queue leaves, the census immediately lists the buyers behind it", () => {
+test("when all buyers at the front of a long queue leave, the next count immediately lists the buyers behind them", () => {
   const table = new PresenceTable(salt);
   for (let rank = 0; rank < 20_000; rank++) table.set(rank, { rank, dueMs: 0, untilMs: rank });
   assert.deepEqual(
@@ -46,7 +46,7 @@ test("when the whole front of a long queue leaves, the census immediately lists 
   );
 });
 
-test("a full presence table adds no new buyers, but still updates existing ones", () => {
+test("when the table of present buyers is full, it ignores new buyers but still updates existing ones", () => {
   const table = new PresenceTable(salt);
   const presence = { rank: 1, dueMs: 0, untilMs: 0 };
   for (let lot = 0; lot <= 2 ** 20; lot++) table.set(lot, presence);

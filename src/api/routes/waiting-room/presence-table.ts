@@ -1,26 +1,30 @@
 /**
- * The buyers whom a room has seen lately, keyed by lot. It is a hash table with chaining whose rows lie densely in typed arrays,
- * 40 bytes each. A census scans only the column of ranks, and the garbage collector never visits the rows.
+ * The buyers who have recently polled a waiting room, keyed by lot (a buyer's lottery number). This is a hash table
+ * with chaining. Its rows, of 40 bytes each, are stored densely in typed arrays, so the garbage collector never visits
+ * them. A census (a count of the present buyers by rank) scans only the column of ranks.
  */
 import { type Census, everybody, selectionAfter, takeCensus } from "../../../features/waiting-room/census.ts";
 
 /** Maximum number of rows. Further buyers are not stored. */
 const rowsMax = 2 ** 20;
 const firstCapacity = 64;
-/** The last growth copies only 8,192 rows. The operating system provides the pages of the arrays when they are first written. */
+/**
+ * The table grows by this large factor, so that its last growth copies only 8,192 rows. The unused space costs no
+ * memory, because the operating system allocates pages only when they are first written.
+ */
 const growthFactor = 128;
-/** Each census also sweeps this many rows, to remove buyers who have left. */
+/** Each count of the buyers also checks this many rows, and removes the buyers who have left. */
 const rowsPerSweep = 8_192;
 
 export interface Presence {
   readonly rank: number;
-  /** When the buyer was told to ask again. It is infinite for an admitted buyer. */
+  /** When the buyer is expected to poll again. Infinite for an admitted buyer. */
   readonly dueMs: number;
-  /** When the buyer counts as gone. */
+  /** When the buyer counts as having left, unless they poll again before. */
   readonly untilMs: number;
 }
 
-/** Rows are numbered from 1, so that 0 ends a chain. */
+/** Allocates the table's arrays. Rows are numbered from 1, so that 0 can mark the end of a bucket's chain. */
 const newColumns = (capacity: number) => ({
   /** The first row of each bucket. */
   heads: new Uint32Array(capacity),
@@ -43,15 +47,20 @@ export class PresenceTable {
   readonly #multiplier: number;
   #columns = newColumns(firstCapacity);
   #selection = everybody;
-  /** The row at which the next sweep continues, downwards. */
+  /** The row at which the next sweep for departed buyers starts. Sweeps go from the last row towards the first. */
   #sweptTo = 0;
 
-  /** `salt`: 32 random bits. Anybody can compute lots after the opening, and must not be able to aim them at one bucket. */
+  /**
+   * `salt` is 32 random bits for the hash function. Anybody can compute buyers' lottery numbers once the sale has
+   * opened, so without it an attacker could choose names that all fall into one bucket.
+   */
   constructor(salt: number) {
     this.#multiplier = salt | 1;
   }
 
-  /** A large table may still have a buyer who has been gone for a minute. */
+  /**
+   * Looks up a buyer. Departed buyers are removed lazily, so a large table may still return one who left a minute ago.
+   */
   get(lot: number): Presence | undefined {
     const row = this.#find(lot);
     return row === 0 ? undefined : presenceAt(this.#columns, row);
@@ -68,11 +77,15 @@ export class PresenceTable {
     this.#write(row, presence);
   }
 
-  /** Buyers are gone if their time ended before `nowMs`, or if their rank is below `rankMin`. */
+  /**
+   * Counts the buyers who are present, by rank. A buyer has left if their `untilMs` is before `nowMs`, or their rank is
+   * below `rankMin`.
+   */
   takeCensus(nowMs: number, rankMin: number, threshold: number): Census {
     this.#sweep(nowMs, rankMin);
     const census = this.#count(nowMs, rankMin, threshold);
-    // If all selected buyers have gone or were admitted, the queue would seem empty.
+    // If all the sampled buyers have left or were admitted, the queue would wrongly seem empty, so count again with a
+    // new sample.
     const listsNobody = census.isCut && (census.near.at(-1) ?? -1) < threshold;
     return listsNobody ? this.#count(nowMs, rankMin, threshold) : census;
   }
@@ -139,7 +152,7 @@ export class PresenceTable {
     links[at] = next[row] as number;
   }
 
-  /** The last row fills the gap. */
+  /** Removes a row, and moves the last row into the gap. */
   #remove(row: number): void {
     const last = this.size--;
     this.#unlink(row);

@@ -1,4 +1,7 @@
-/** Whole sales in virtual time: the rooms of two front-ends, the leader's pace and the rules, without a network. */
+/**
+ * Simulates whole sales in virtual time and without a network: two front-ends' waiting rooms, the leader's pacing of
+ * admissions, and the market's rules.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sales } from "../../../app/features.ts";
@@ -25,23 +28,23 @@ const opensAfterMs = 5_000;
 interface Habits {
   readonly buyers: number;
   readonly units: number;
-  /** The fractions of buyers who leave before the opening, and who leave when they are admitted. */
+  /** The fractions of buyers who leave before the opening (`early`), and who leave once they are admitted (`late`). */
   readonly early?: number;
   readonly late?: number;
   /** The time from admission to order, during which the buyer does not poll. */
   readonly choosingMs?: number;
-  /** When the leader's estimates are lost, together with the first front-end. */
+  /** When a host dies. The leader loses its in-memory counts of the queue, and the first front-end disappears. */
   readonly hostDiesMs?: number;
-  /** The delay of requests grows until it reaches this value. */
+  /** Simulates overload: the delay of buyers' polls grows over time, up to this value. */
   readonly backlogMs?: number;
   /** The start and end of a period in which no front-end runs. */
   readonly outageMs?: readonly [number, number];
-  /** When the buyers begin to come, all within a second. By default they come before the opening. */
+  /** If set, all buyers arrive within one second from this time. By default they arrive before the opening. */
   readonly burstMs?: number;
   /** This many admitted buyers do not want the last unit. */
   readonly declining?: number;
   readonly rules?: Partial<typeof barrierRules.first>;
-  /** The buyers' client shortens longer pauses to so many seconds. */
+  /** If set, buyers poll again after at most this many seconds, even if they were told to wait longer. */
   readonly pauseMax?: number;
 }
 
@@ -147,7 +150,7 @@ function play({
   return { crowd, winners, pauses, skipped, admitted, seconds: (nowMs - opensAfterMs) / 1_000 };
 }
 
-test("buyers who all stay are admitted in the order of their ranks, one for each unit, and learn their places", () => {
+test("if no buyer leaves the queue, exactly one buyer is admitted for each unit, in the order of their ranks", () => {
   const { crowd, skipped, admitted, seconds } = play({ buyers: 8_000, units: 200 });
   assert.deepEqual([admitted, skipped.length], [200, 0]);
   assert.ok(seconds < 10, `${seconds} s`);
@@ -167,18 +170,18 @@ test("no extra buyers are admitted while admitted buyers are still choosing", ()
   assert.equal(play({ buyers: 300, units: 100, choosingMs: 50_000 }).admitted, 100);
 });
 
-test("when the leader and a front-end die together, the new leader does not skip that front-end's buyers", () => {
+test("when the leader and a front-end die together, the new leader does not skip the buyers who were queueing at that front-end", () => {
   const { admitted, seconds } = play({ buyers: 600, units: 100, hostDiesMs: 4_500 });
   assert.equal(admitted, 100);
   assert.ok(seconds > 30 && seconds < 45, `${seconds} s`);
 });
 
-test("buyers are not skipped as absent while an overloaded market answers all of them late", () => {
+test("queued buyers are not treated as having left when overload delays all of their polls", () => {
   const { admitted } = play({ buyers: 1_500, units: 100, late: 0.3, backlogMs: 20_000 });
   assert.ok(admitted < 180, `${admitted} admitted`);
 });
 
-test("an overdue buyer is counted while polls wait at the front-end, for up to ten minutes", () => {
+test("a buyer who is late to poll still counts as present while the front-end has a backlog of requests, for up to ten minutes", () => {
   const shop = openShop();
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
@@ -210,7 +213,7 @@ test("after an outage of all front-ends, the first buyers to return do not cause
   assert.equal(play({ buyers: 600, units: 100, outageMs: [4_500, 50_000] }).admitted, 100);
 });
 
-test("buyers who come in one second of an open sale are all counted before any is admitted", () => {
+test("buyers who arrive in the same second after a sale has opened are all counted before any of them is admitted", () => {
   for (const burstMs of [6_000, 6_400, 6_800])
     assert.equal(play({ buyers: 600, units: 100, burstMs }).admitted, 100);
 });
@@ -220,11 +223,15 @@ test("admissions speed up when admitted buyers keep declining the last unit", ()
   assert.ok(seconds < 660, `${seconds} s`);
 });
 
-/** A few hundred buyers get the pauses of a large crowd. The barriers ignore the stock, as if it had come after them. */
+/**
+ * Settings under which a few hundred buyers get the long pauses of a large crowd. Admission barriers ignore the stock,
+ * as if the units had been added after the barriers were set.
+ */
 const crowded = { barrierTicksMax: 300, farPollsPerTick: 0.5, unbarredPerUnit: 0, unbarredPerTick: 0.5 };
 
-test("long polling pauses do not change the admission order, even if processes die or a client polls early", () => {
-  // The buyers arrive just before the leader plans barriers, and too late to be admitted before that.
+test("the same buyers win a sale when they are told to poll rarely, even if processes die or their clients poll early", () => {
+  // The buyers arrive just before the leader sets admission barriers, so that nobody is admitted before the barriers
+  // exist.
   const sale = { buyers: 300, units: 240, burstMs: 8_000 };
   const namesOf = ({ winners }: ReturnType<typeof play>) => winners.map(({ name }) => name).sort();
   const expected = namesOf(play(sale));
@@ -244,14 +251,14 @@ test("long polling pauses do not change the admission order, even if processes d
   }
 });
 
-test("nobody is admitted until the buyers who were told to pause past the opening have returned", () => {
+test("if buyers were told not to poll until after the opening, nobody is admitted before they have returned", () => {
   const rules = { barrierEveryTicks: 2, earlyPollsPerTick: 0.5 };
   const { pauses, admitted, skipped, seconds } = play({ buyers: 300, units: 100, rules, hostDiesMs: 9_000 });
   assert.ok(pauses.some((pause) => pause > 150) && seconds < 620, `${seconds} s`);
   assert.deepEqual([admitted, skipped.length], [100, 0]);
 });
 
-test("an admission barrier holds against a step decided earlier, a later barrier and a restore", () => {
+test("a promise not to admit a rank before some tick is kept despite a stale admit command, a later promise and a restore", () => {
   const shop = openShop();
   const { market } = shop;
   const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
@@ -274,7 +281,7 @@ test("an admission barrier holds against a step decided earlier, a later barrier
   assert.deepEqual(restored?.barriers, [{ rank: 0, until: market.ticks + 600 }]);
 });
 
-test("a sold-out sale stops blocking the waiting list, even if a front-end's reports are missing", () => {
+test("the leader marks a sold-out sale as having no queue, which unblocks the waiting list, even if a front-end has not reported", () => {
   const { market } = openShop();
   const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
     apply(market, { at: start, commands }, new StoredRowCache(schema));

@@ -1,6 +1,7 @@
 /**
- * One sale's waiting room in a front-end. It answers buyers from its copy of the sale, without any other process, and
- * remembers who is still there. Losing it loses no place, because places are in the tickets.
+ * One sale's waiting room in a front-end. It answers buyers' polls from its own copy of the sale, without asking
+ * another process, and tracks which buyers are still present. If it is lost, no buyer loses their place, because places
+ * are stored in the buyers' signed tickets.
  */
 import { randomInt } from "node:crypto";
 import { arrivalAt, firstArrivalFromRank, rankOf } from "../../../features/waiting-room/admission.ts";
@@ -20,15 +21,21 @@ import { pauseBeforeOpening, pauseInQueue } from "./pauses.ts";
 import { type Presence, PresenceTable } from "./presence-table.ts";
 import { createLotDrawer, issueTicket, seedOf, type Ticket } from "./ticket.ts";
 
-/** A buyer counts as gone when overdue by this plus half of their pause. A long pause is counted as the longest short pause. */
+/**
+ * A buyer counts as having left when their next poll is overdue by this many seconds plus half of their pause. For a
+ * long pause, half of the longest short pause is added instead.
+ */
 const graceSeconds = 3;
-/** The number of returning buyers from which the room estimates how late all buyers are. */
+/** How many buyers' polls the room samples for each estimate of the delay that affects all buyers. */
 const delaySampleSize = 100;
-/** Beyond this many buyers, only those up to `nearPlaceMax` are remembered. The table has room for them. */
+/**
+ * Once this many buyers are tracked, a new buyer is tracked only if their place in the queue is at most `nearPlaceMax`.
+ * The table has spare rows for those.
+ */
 const trackedBuyersMax = 1_000_000;
 const nearPlaceMax = 40_000;
 
-/** The reply to a buyer. Times are in seconds. */
+/** The reply to a buyer's poll of the queue. Times are in seconds. */
 export interface Place {
   readonly ticket: string;
   readonly status: "waiting" | "admitted" | "missed" | "sold-out";
@@ -46,19 +53,19 @@ export class Room {
   /** Lets the leader distinguish this room's reports from those of other rooms, including rooms of an earlier process. */
   readonly id = randomInt(2 ** 32);
   view: SaleView;
-  /** When the leader's view of the sale arrived, by the monotonic clock. */
+  /** When the leader last sent the sale's state, by the monotonic clock. */
   heardMs: number;
-  /** When the view was requested. It is no older than that. */
+  /** When `view` was requested from the leader. Its data is no older than that. */
   #askedMs: number;
   readonly #keys: RouteContext["idempotencyKeys"];
   readonly #lotOf: (customer: string) => number;
   /**
-   * The market's time minus the monotonic clock. A view's time lags by up to a tick, so the highest offset seen is the
-   * most accurate.
+   * The market's time minus this process's monotonic clock. The time that the leader reports lags by up to a tick, so
+   * the highest offset seen is the most accurate.
    */
   #offsetMs: number;
   readonly #present = new PresenceTable(this.id);
-  /** Under overload every request is delayed. Buyers who are only as late as all others have not left. */
+  /** The estimated delay of all buyers' polls, as under overload. A buyer who is only this late has not left. */
   #commonDelayMs = 0;
   #delaysMs: number[] = [];
 
@@ -94,15 +101,16 @@ export class Room {
   }
 
   /**
-   * Handles one poll by a buyer. `customer` comes from `customerKey`, and `ticket` is the ticket that the buyer sent,
-   * if any.
+   * Handles one poll by a buyer, and returns their place. `customer` must be normalised with `customerKey`. `ticket` is
+   * the ticket that the buyer sent, if any.
    */
   visit(customer: string, ticket: Ticket | undefined, nowMs: number): Place {
     const { sale, ticks, available, held, census } = this.view;
     const time = nowMs + this.#offsetMs;
     const threshold = thresholdOf(sale);
     const lot = this.#lotOf(customer);
-    // Before the opening everybody is in the draw, also with a ticket from a front-end that had not heard of a postponement.
+    // Before the opening, every buyer takes part in the lottery. That includes a buyer with a later ticket, issued by a
+    // front-end that had not yet heard that the opening was postponed.
     const isEarly = time < sale.opensAt && threshold === 0;
     const hasPlace = ticket !== undefined && !isEarly && !isIssued(sale, ticket);
     const had = hasPlace && equalHash(ticket.sale, sale.nonce) ? ticket.arrival : undefined;
@@ -139,7 +147,7 @@ export class Room {
       this.#remember(lot, place, this.#pausing(rank, retryIn, nowMs), nowMs);
       return { ticket: issued, status, retryIn, sale: state, available, held, rank, place };
     }
-    // A shop may stop polling while its admitted buyer is choosing items.
+    // An admitted buyer may stop polling while choosing items, so keep them counted as present for that long.
     const choosing = sale.unitsPerBuyer === undefined ? sale.admissionSeconds / 2 : sale.admissionSeconds;
     const untilMs = nowMs + 1_000 * Math.max(2 + graceSeconds, isSoldOut ? 0 : choosing);
     this.#remember(lot, place, { rank, dueMs: Number.POSITIVE_INFINITY, untilMs }, nowMs);
@@ -162,7 +170,10 @@ export class Room {
     return { rank, dueMs, untilMs: dueMs + 1_000 * lateSeconds };
   }
 
-  /** Takes the lower quartile, because a buyer who has asked another front-end meanwhile seems late here. */
+  /**
+   * Records how late a buyer polled, and updates the estimate of the common delay. It uses the lower quartile of the
+   * sample, because buyers who have polled another front-end in between wrongly seem late here.
+   */
   #noteReturn(delayMs: number): void {
     if (delayMs < 0 || this.#delaysMs.push(delayMs) < delaySampleSize) return;
     const quartile = this.#delaysMs.sort((a, b) => a - b)[delaySampleSize / 4] as number;
@@ -170,7 +181,10 @@ export class Room {
     this.#delaysMs = [];
   }
 
-  /** Records a buyer as present. A customer with several tickets is counted at the best rank that is in use. */
+  /**
+   * Records a buyer as present. A customer with several tickets is counted once, at the best rank with which they still
+   * poll.
+   */
   #remember(lot: number, place: number, presence: Presence, nowMs: number): void {
     const known = this.#present.get(lot);
     if (known !== undefined) this.#noteReturn(nowMs - known.dueMs);

@@ -1,6 +1,6 @@
 /**
- * A front-end's waiting rooms. A room opens with its first buyer. It then sends reports to the leader, which replies
- * with the sale's state.
+ * Manages a front-end's waiting rooms, one for each sale. A room is created when its first buyer polls. It then
+ * regularly reports its buyers to the leader, which replies with the sale's state.
  */
 
 import { foldName } from "../../../market/values/names.ts";
@@ -12,28 +12,31 @@ import { SaleReads } from "./sale-reads.ts";
 const reportEveryMs = 500;
 /** An empty room is closed after this time without a request. */
 const idleMs = 10_000;
-/** A backlog keeps overdue buyers in the census for at most so long. Those who have really left slow the sale meanwhile. */
+/**
+ * While the front-end has a backlog of requests, overdue buyers still count as present, but for at most this long. It
+ * is limited because counting buyers who have really left slows the sale down.
+ */
 const backlogMsMax = 600_000;
 
-/** `unknown`: there is no such sale. `unavailable`: no leader has answered. */
+/** The result of looking up a sale's room. `unknown`: there is no such sale. `unavailable`: no leader has answered. */
 type RoomLookup = Room | "unknown" | "unavailable";
 
 interface Slot {
   room: Room | undefined;
   usedMs: number;
-  /** When the last read was sent. */
+  /** When the last query about this sale was sent to the leader. */
   askedMs: number;
   isAsking: boolean;
-  /** Requests that wait for the next read. */
+  /** The callbacks of requests that wait for the leader's next answer about this sale. */
   waiting: ((found: RoomLookup) => void)[];
 }
 
 export class Rooms implements BackgroundHooks {
-  /** Answers to buyers, by their status. */
+  /** Counts the replies to buyers' polls by status, for the metrics. */
   readonly answers = { waiting: 0, admitted: 0, missed: 0, "sold-out": 0 };
   readonly reads: SaleReads;
   readonly #context: RouteContext;
-  /** One slot for each sale, keyed by the sale's folded name. */
+  /** One slot for each sale, keyed by the sale's case-folded name. */
   readonly #slots = new Map<string, Slot>();
 
   constructor(context: RouteContext) {
@@ -41,7 +44,10 @@ export class Rooms implements BackgroundHooks {
     this.reads = new SaleReads(context);
   }
 
-  /** Calls `then` exactly once; at once if the sale is known to be running. The name of an ended sale may be used again. */
+  /**
+   * Finds a sale's room, and calls `then` exactly once: immediately if the sale is known to be running. Otherwise it
+   * asks the leader, because a new sale may have the name of an ended one.
+   */
   find(given: string, then: (found: RoomLookup) => void): void {
     const [name, nowMs] = [foldName(given), this.#context.now()];
     const slot = this.#slots.get(name) ?? {
@@ -75,7 +81,8 @@ export class Rooms implements BackgroundHooks {
     const { idempotencyKeys, now, backlogSinceMs } = this.#context;
     const { room, waiting } = slot;
     Object.assign(slot, { askedMs: sentMs, isAsking: true, waiting: [] });
-    // An overdue buyer's poll may be in the backlog. If they counted as gone, the threshold would pass them uncounted.
+    // Count buyers as of the start of the backlog, because an overdue buyer's poll may still be in it. If that buyer
+    // counted as gone, the leader would admit their rank without reserving a unit for them.
     const caughtUpMs = Math.max(backlogSinceMs(), sentMs - backlogMsMax);
     const report = room && {
       sale: room.view.sale.id,
@@ -95,7 +102,8 @@ export class Rooms implements BackgroundHooks {
         slot.room = typeof found === "object" && view?.sale.state !== "ended" ? found : undefined;
       slot.isAsking = false;
       for (const then of waiting) then(found);
-      // Requests that arrived during the read may concern a sale that was created after it.
+      // Requests that arrived during the query need another one if it found no room: the sale may have been created
+      // since.
       if (slot.room !== undefined) for (const then of slot.waiting.splice(0)) then(slot.room);
       else if (slot.waiting.length > 0) this.#ask(name, slot, now());
       else this.#slots.delete(name);

@@ -23,7 +23,7 @@ async function shopOf(t: TestContext) {
 }
 
 for (const way of ["an import", "a change of the product", "an edit of its only variant"])
-  test(`a product that is renamed by ${way} keeps its terms, counts and sale`, async (t) => {
+  test(`a product that is renamed by ${way} keeps its purchase limit, its customers' purchase counts and its running sale`, async (t) => {
     const { ok, add, refused, importFile } = await shopOf(t);
     if (way === "an import") assert.equal(await importFile(shopifyFile("Runer")), undefined);
     else await add("Shoe", { sku: "r-41", quantity: 5, product: "Runer" });
@@ -46,7 +46,7 @@ for (const way of ["an import", "a change of the product", "an edit of its only 
     await ok("POST /orders", pair);
   });
 
-test("no edit takes an item out of its sale, or puts it into two", async (t) => {
+test("an edit or import is refused if it would take an item out of its running sale, or put it into two sales", async (t) => {
   const { ok, add, refused, why, importFile } = await shopOf(t);
   for (const name of ["A1", "A2", "B1"]) await add(name, { quantity: 2, product: name[0] });
   await add("Gift", { uses: [{ name: "A1" }, { name: "FishCo" }] });
@@ -76,7 +76,7 @@ test("no edit takes an item out of its sale, or puts it into two", async (t) => 
   assert.deepEqual((await ok("GET /sales/a")).items, ["Boar"]);
 });
 
-test("a variant cannot leave its product if it would escape a limit by doing so", async (t) => {
+test("a variant cannot leave its product if that would let buyers bypass the product's purchase limit", async (t) => {
   const { ok, add, why } = await shopOf(t);
   for (const name of ["A1", "A2", "A3"]) await add(name, { quantity: 2, product: "A" });
   await ok("PATCH /product-groups/A", { maxPerCustomer: 1 });
@@ -86,7 +86,7 @@ test("a variant cannot leave its product if it would escape a limit by doing so"
   assert.equal(await why("PATCH /stocks/A2", { product: null, maxPerCustomer: 1 }), "loses-terms");
 });
 
-test("an item cannot start using a shared stock while it has held units that the stock would not count", async (t) => {
+test("an item cannot start using another item's stock while some of its own units are held", async (t) => {
   const { ok, add, why } = await shopOf(t);
   await add("Hall", { quantity: 10 });
   await add("Adult", { quantity: 50 });
@@ -99,7 +99,7 @@ test("an item cannot start using a shared stock while it has held units that the
   assert.equal(await why("PATCH /stocks/Adult", { uses: [{ name: "Hall", units: 2 }] }), "held");
 });
 
-test("a sale's available units account for shared stocks, regardless of the order of its items", async (t) => {
+test("a sale's `available` counts a stock that several of its bundles share only once, in whatever order they are listed", async (t) => {
   const { ok, add } = await shopOf(t);
   await add("Hall", { quantity: 5, retired: true });
   await add("Family", { uses: [{ name: "Hall", units: 4 }] });
@@ -133,7 +133,7 @@ test("a postponed sale keeps the buyers' places in the queue, and admits nobody 
   await ok("POST /orders", order);
 });
 
-test("in a presale the shop's server admits a customer for one purchase, and the sale counts it", async (t) => {
+test("in a presale, the shop's server can admit a customer past the queue, for a single purchase", async (t) => {
   const { ok, refused, why, world } = await shopOf(t);
   await ok("POST /sales", { name: "plain", items: ["BoarCo"] });
   await refused("no-presale", "POST /sales/plain/admissions", { customer: "ann" });

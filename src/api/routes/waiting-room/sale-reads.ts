@@ -1,4 +1,6 @@
-/** Linearizable reads of sales. They go to the leader, because only it knows how many buyers wait. */
+/**
+ * Linearizable reads of sales. They go to the leader, because only the leader knows how many buyers are in each queue.
+ */
 
 import { type SaleView, type saleQueries, saleView } from "../../../features/waiting-room/queries.ts";
 import type { Position } from "../../../lib/units.ts";
@@ -14,12 +16,15 @@ export interface FoundSales {
   readonly position: Position;
 }
 
-/** `undefined`: no leader has answered. */
+/** Receives the result of a read of sales, or `undefined` if no leader has answered. */
 type OnSalesRead = (found: FoundSales | undefined) => void;
 
 export class SaleReads {
   readonly #context: Pick<RouteContext, "replicas" | "now">;
-  /** The callbacks that wait for the next read of a sale that is being read now, keyed by the sale's folded name. */
+  /**
+   * For each sale that is being read now: the callbacks that wait for its next read. Keyed by the sale's case-folded
+   * name.
+   */
   readonly #next = new Map<string, OnSalesRead[]>();
 
   constructor(context: Pick<RouteContext, "replicas" | "now">) {
@@ -38,7 +43,10 @@ export class SaleReads {
     });
   }
 
-  /** Every visitor may ask for a sale, so all requests that come during a read share the next one. */
+  /**
+   * Reads one sale by name. Any visitor can trigger this, so all requests that arrive during a read share the next
+   * read.
+   */
   one(given: string, then: OnSalesRead): void {
     const name = foldName(given);
     const waiting = this.#next.get(name);

@@ -13,7 +13,7 @@ async function saleOf(t: TestContext, sale: object = { items: ["Rare"] }) {
   await add("Gift", { uses: [{ name: "Rare" }] });
   const created = await ok("POST /sales", { name: "drop", admissionSeconds: 60, ...sale });
   const visit = (body: object, headers = {}) => ok("POST /sales/drop/queue", body, headers);
-  /** Asks until the answer has this status. Each round lets a second pass in the market. */
+  /** Polls the queue until the reply has this status. Between polls, the market's clock advances by a second. */
   const waitFor = async (status: string, body: object, headers = {}) => {
     let place = await visit(body, headers);
     for (let rounds = 0; place.status !== status; rounds++) {
@@ -24,7 +24,7 @@ async function saleOf(t: TestContext, sale: object = { items: ["Rare"] }) {
     }
     return place;
   };
-  /** Keeps asking until the leader knows of this buyer. */
+  /** Keeps polling the queue until the leader counts this buyer as waiting. */
   const beCounted = async (ticket: string) => {
     while ((await ok("GET /sales/drop")).waiting === 0) await Promise.all([visit({ ticket }), sleep(50)]);
   };
@@ -32,8 +32,8 @@ async function saleOf(t: TestContext, sale: object = { items: ["Rare"] }) {
   return { ...shop, created, visit, waitFor, beCounted, why };
 }
 
-describe("a sale", { concurrency: true }, () => {
-  test("requires a ticket for every way of taking its units, except from an administrator", async (t) => {
+describe("sales with a waiting room", { concurrency: true }, () => {
+  test("during a sale, every order or hold for its items needs a ticket, unless it comes from an admin key", async (t) => {
     const { ok, why, send, world, quantities } = await saleOf(t);
     const [admin, web] = [await addKey(world, "admin"), await addKey(world, "checkout")];
     const { id } = await ok("POST /holds", { name: "Other", quantity: 1 });
@@ -50,7 +50,7 @@ describe("a sale", { concurrency: true }, () => {
     await ok("POST /orders", rare);
   });
 
-  test("ranks an early buyer according to the published seed, however often the buyer polls", async (t) => {
+  test("a buyer who joins before the opening gets a rank that anybody can verify from the published seed, and joining twice does not change it", async (t) => {
     const { ok, visit, waitFor, created, why, world } = await saleOf(t, {
       items: ["Rare"],
       opensAt: "2026-01-01T00:01:00Z",
@@ -81,7 +81,7 @@ describe("a sale", { concurrency: true }, () => {
     assert.ok((await visit({ customer: "bob" })).rank >= 2 ** 28);
   });
 
-  test("reports how long admissions wait for pausing buyers, even if the opening is moved earlier", async (t) => {
+  test("a sale's `admitsIn` says how long admissions wait for buyers on long polling pauses, after the opening was moved earlier", async (t) => {
     const { ok, visit, beCounted, world } = await saleOf(t, {
       items: ["Rare"],
       opensAt: "2100-01-01T00:00:00Z",
@@ -95,7 +95,7 @@ describe("a sale", { concurrency: true }, () => {
     assert.partialDeepStrictEqual(await ok("GET /sales/drop"), { status: "open", admitted: 0, admitsIn: 60 });
   });
 
-  test("admits a customer for one purchase, and a refused order does not use up the admission", async (t) => {
+  test("an admitted ticket is valid for one purchase by its own customer, and a refused order does not use it up", async (t) => {
     const { ok, refused, waitFor, why, world } = await saleOf(t, { products: ["shoe"] });
     const { ticket } = await waitFor("admitted", { customer: "ann" });
     const order = { name: "Rare", quantity: 1, customer: "ann", ticket };
@@ -115,7 +115,7 @@ describe("a sale", { concurrency: true }, () => {
     assert.equal((await ok("POST /sales/drop/end")).buyers, 1);
   });
 
-  test("moves a buyer who missed their admission to the back, and reports when all units are held or sold", async (t) => {
+  test("a buyer who lets their admission expire gets a new ticket at the back of the queue", async (t) => {
     const { ok, waitFor, visit, why, world } = await saleOf(t);
     const first = await waitFor("admitted", { customer: "ann" });
     const { id } = await ok("POST /holds", { name: "Rare", quantity: 2 }, localTokenHeaders);
@@ -131,7 +131,7 @@ describe("a sale", { concurrency: true }, () => {
     await waitFor("sold-out", { ticket });
   });
 
-  test("admits nobody while paused, and withholds freed units from the waiting list while its buyers need them", async (t) => {
+  test("a paused sale admits nobody, and units that its queue needs are not offered to the item's waiting list", async (t) => {
     const { ok, waitFor, visit, beCounted, world, quantities } = await saleOf(t);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, localTokenHeaders);
     const entry = await ok("POST /waiting-list", { name: "Rare", customer: "bob", quantity: 2 });
@@ -151,7 +151,7 @@ describe("a sale", { concurrency: true }, () => {
     await ok("POST /orders", { name: "Rare", quantity: 1, customer: "ann", ticket: place.ticket });
   });
 
-  test("of a shared stock admits buyers for the items that use it, and is not sold out before its item is available", async (t) => {
+  test("a ticket for a sale of an item also allows buying bundles that use it, but not the items of another sale", async (t) => {
     const { ok, waitFor, add, why } = await saleOf(t);
     await ok("PATCH /stocks/Rare", { retired: true });
     const { ticket } = await waitFor("admitted", { customer: "ann" });
@@ -165,7 +165,7 @@ describe("a sale", { concurrency: true }, () => {
     );
   });
 
-  test("that is sold out lets a declined offer pass to the next customer on the waiting list", async (t) => {
+  test("while a sale is sold out, a declined waiting-list offer passes to the next customer on the list, not to the sale's queue", async (t) => {
     const { ok, waitFor, visit, beCounted, world } = await saleOf(t);
     const { number } = await ok("POST /orders", { name: "Rare", quantity: 2 }, localTokenHeaders);
     const join = (customer: string) => ok("POST /waiting-list", { name: "Rare", quantity: 2, customer });
@@ -180,7 +180,7 @@ describe("a sale", { concurrency: true }, () => {
     assert.equal((await ok(`GET /waiting-list/${second.id}`)).status, "offered");
   });
 
-  test("shares neither its name nor its items with another running sale", async (t) => {
+  test("a new sale is refused if a running sale has the same name or any of the same items", async (t) => {
     const { ok, refused, send } = await saleOf(t);
     await refused("sale-exists", "POST /sales", { name: "Drop", items: ["Other"] });
     await refused("sale-overlaps", "POST /sales", { name: "next", products: ["Shoe"] });

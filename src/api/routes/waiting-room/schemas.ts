@@ -1,4 +1,4 @@
-/** How sales and their queues appear in paths, bodies and replies. */
+/** The schemas of sales and their queues in URL paths, request bodies and replies. */
 
 import { pacings, saleLimits } from "../../../features/waiting-room/tables.ts";
 import { flag, integerIn, newName, oneOfWords, text, time } from "../../http/schemas/fields.ts";

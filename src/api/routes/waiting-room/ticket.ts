@@ -1,6 +1,7 @@
 /**
- * A ticket says that a customer joined a sale's queue at some second. It is signed with the market's secret, so every
- * front-end can check it, and none stores it. It does not show the customer's lot.
+ * Issues and verifies waiting-room tickets. A ticket states that a customer joined a sale's queue in a certain second.
+ * It is signed with the market's secret, so every front-end can check it, and none has to store it. It does not reveal
+ * the customer's lot (their lottery number).
  */
 import { hash } from "node:crypto";
 import type { Admission } from "../../../features/orders/admission.ts";
@@ -38,13 +39,17 @@ export const forgedTicketProblem = problem(
   "This market has not issued the ticket. Send it exactly as it came from the sale's queue, or join the queue without one.",
 );
 
-/** Derives the seed of a sale's draw. The seed stays secret until the sale has opened. */
+/**
+ * Derives the seed of a sale's lottery from the market's secret. The seed is not published until the sale has opened.
+ */
 export const seedOf = (keys: Keys, nonce: Hash128): string =>
   keys.secretFor(`sale:${formatHash(nonce)}`).toString("hex");
 
 export const hashOfSeed = (seed: string): string => hash("sha256", seed);
 
-/** Returns the function that draws a customer's lot. `customer`: from `customerKey`. */
+/**
+ * Returns a function that computes a customer's lot (lottery number). The name must be normalised with `customerKey`.
+ */
 export function createLotDrawer(seed: string): (customer: string) => number {
   const hmac = hmacWith(seed);
   return (customer) => Number.parseInt(hmac(customer).slice(0, lotDigits), 16);
@@ -60,12 +65,14 @@ export function issueTicket(keys: Keys, { sale, arrival, customer }: Omit<Admiss
   return `${text}.${signatureOf(keys, text)}`;
 }
 
-/** What a ticket says, and its signed text. */
+/** A verified waiting-room ticket: its fields, and its original signed text. */
 export interface Ticket extends Omit<Admission, "lot"> {
   readonly text: string;
 }
 
-/** Nearly all tickets are of the same sale, so its nonce is parsed once. */
+/**
+ * Caches the last sale id (nonce) that was parsed from a ticket, because nearly all tickets belong to the same sale.
+ */
 let lastNonce = { text: "", sale: parseHash("") };
 
 /** Verifies and parses a ticket. Returns undefined if this market did not issue it. */
@@ -80,7 +87,10 @@ export function readTicket(keys: Keys, text: string): Ticket | undefined {
   );
 }
 
-/** Adds the content of the ticket to a request. The market's rules decide whether the ticket admits the buyer. */
+/**
+ * Verifies a request's waiting-room ticket, and adds its contents to the request as `admission`. Whether the ticket
+ * admits the buyer is decided later, when the command is applied.
+ */
 export function withAdmission<T extends object>(
   { idempotencyKeys: keys, replicas }: Pick<RouteContext, "idempotencyKeys" | "replicas">,
   request: WithTicket<T>,

@@ -1,4 +1,7 @@
-/** Sales with `unitsPerBuyer`: the pace in virtual time, and the limit over HTTP. */
+/**
+ * Tests sales with `unitsPerBuyer`: how fast buyers are admitted, in virtual time, and how the limit is enforced, over
+ * HTTP.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sales } from "../../../app/features.ts";
@@ -18,7 +21,10 @@ import { localTokenHeaders } from "../access/access.test-support.ts";
 const nonce = [1, 2, 3, 4] as const;
 const admissionSeconds = 20;
 
-/** Buyers are numbered by their places. Admitted ones are not reported, as if their front-end had died. */
+/**
+ * Simulates a sale with a queue of buyers, numbered from 0 by their place. Admitted buyers are left out of the reports
+ * to the leader, as if their front-end had died.
+ */
 function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefined, items = ["LP"]) {
   const { maxQuantity: _, restock: __, ...definition } = goods;
   const pack = (name: string, size: number) =>
@@ -63,7 +69,7 @@ function queueFor(units: number, buyers: number, unitsPerBuyer: number | undefin
   return {
     market,
     standing: (buyer: number) => admissionStatusOf(sale(), rankOf(ticketOf(buyer)), market.ticks),
-    /** Returns how many buyers have been admitted so far. */
+    /** Lets this many seconds pass, and returns how many buyers have been admitted so far. */
     wait(seconds: number): number {
       for (let i = 0; i < seconds; i++) {
         const threshold = thresholdOf(sale());
@@ -117,18 +123,18 @@ test("when four buyers each want two of four units, unitsPerBuyer ensures that t
   ]);
 });
 
-test("units stay reserved for a hold while it can grow, and leftover units admit one buyer", () => {
+test("with unitsPerBuyer, units stay reserved for an admitted buyer while their hold can still grow, which delays the next admission", () => {
   const { wait, hold, buy } = queueFor(3, 5, 2);
   assert.deepEqual([wait(8), hold(0, 1), wait(5)], [1, "hold", 1]);
   assert.deepEqual([wait(admissionSeconds), buy(1, 1), wait(5)], [2, "placed", 3]);
 });
 
-test("admissions are paced for the largest pack that uses a shared stock, even a pack outside the sale", () => {
+test("a sale admits only as many buyers as could all buy its largest multipack, even if that multipack is outside the sale", () => {
   assert.equal(queueFor(8, 9, 2, ["Single", "Pair"]).wait(8), 2);
   assert.equal(queueFor(8, 9, 2, ["LP", "Pair"]).wait(8), 4);
 });
 
-test("no buyer takes a unit that a better-ranked admitted buyer wants, despite random timing and leader changes", () => {
+test("with unitsPerBuyer, no buyer gets a unit that an admitted buyer ahead of them wants, despite random timing and leader changes", () => {
   for (let seed = 1; seed <= byDepth(20, 40, 1_000); seed++) {
     const random = seededRandom(seed);
     const limit = integerBetween(random, 1, 4);
@@ -152,7 +158,7 @@ test("no buyer takes a unit that a better-ranked admitted buyer wants, despite r
   }
 });
 
-test("with scarcest pacing, no buyer takes a unit of any item that a better-ranked admitted buyer wants", () => {
+test("with `scarcest` pacing, no buyer gets a unit of any item that an admitted buyer ahead of them wants", () => {
   const offers = [
     ["LP", "LP", 1],
     ["Pair", "LP", 2],
@@ -186,7 +192,7 @@ test("with scarcest pacing, no buyer takes a unit of any item that a better-rank
   }
 });
 
-test("a leftover unit admits one buyer at a time, until it is sold or the pacing changes", () => {
+test("with `scarcest` pacing and one unit of an item left, buyers are admitted one at a time until it is sold or the pacing changes", () => {
   for (const isSold of [true, false]) {
     const { wait, buy, pace } = queueFor(1, 30, 2, ["LP", "CD"]);
     assert.deepEqual([pace("scarcest"), wait(8), buy(0, 2, "CD"), wait(3)], ["sale", 1, "placed", 2]);
@@ -194,7 +200,7 @@ test("a leftover unit admits one buyer at a time, until it is sold or the pacing
   }
 });
 
-test("the scarcest item stays reserved while a hold can swap to it, and goes to the next in line when its hold expires", () => {
+test("with `scarcest` pacing, the scarcest item stays reserved for an admitted buyer who could still swap their hold to it", () => {
   const { wait, hold, swap, buy, pace } = queueFor(2, 30, 2, ["LP", "CD"]);
   pace("scarcest");
   assert.deepEqual([wait(8), hold(0, 2, "CD"), wait(5), wait(admissionSeconds)], [1, "hold", 1, 2]);
@@ -202,13 +208,13 @@ test("the scarcest item stays reserved while a hold can swap to it, and goes to 
   assert.deepEqual([wait(590), wait(15), buy(2, 2)], [2, 3, "placed"]);
 });
 
-test("with scarcest pacing, a hold can still shrink after its admission has ended", () => {
+test("with `scarcest` pacing, a buyer can still shrink their hold after their admission has expired", () => {
   const { wait, hold, swap, pace } = queueFor(2, 30, 2, ["LP", "CD"]);
   pace("scarcest");
   assert.deepEqual([wait(8), hold(0, 2), wait(admissionSeconds + 5), swap(0, 1)], [1, "hold", 1, "hold"]);
 });
 
-test("pacing can be set at creation or later, and scarcest pacing requires unitsPerBuyer", async (t) => {
+test("a sale's pacing can be set at creation or later, and `scarcest` is refused for a sale without unitsPerBuyer", async (t) => {
   const { ok, refused } = await shopFor(t);
   const [sale, strict] = [{ name: "drop", items: ["FishCo"] }, { pacing: "scarcest" }];
   await refused("no-units-per-buyer", "POST /sales", { ...sale, ...strict });
@@ -247,7 +253,7 @@ test("an admitted buyer cannot exceed unitsPerBuyer through an order, a pack, a 
   await ok("POST /orders", linesOf({ LP: 5 }), localTokenHeaders);
 });
 
-test("if the market has a default unitsPerBuyer, a new sale uses its items' limit or that default, raised to fit its largest bundle", async (t) => {
+test("with a default saleUnitsPerBuyer, a new sale's unitsPerBuyer is its items' purchase limit or that default, raised to fit its largest bundle", async (t) => {
   const { ok, add } = await shopFor(t);
   await add("LP", { quantity: 9, maxPerOrder: 5, maxPerCustomer: 3 });
   await add("Family", { uses: [{ name: "BoarCo", units: 4 }] });

@@ -5,7 +5,7 @@ import { shopFor } from "../../../processes/frontend/testing/shop.test-support.t
 
 const kindsOf = (warnings: readonly { readonly kind: string }[]) => warnings.map(({ kind }) => kind);
 
-test("a bundle that bypasses a limit or a date is reported until the terms cover it", async (t) => {
+test("GET /sale-warnings reports a bundle that bypasses its component's limit or sale date, until coversBundles is set", async (t) => {
   const { ok, add } = await shopFor(t);
   const record = await add("LP", { quantity: 4, product: "Album", availableFrom: "2020-01-01T00:00:00Z" });
   const bundle = await add("Bundle", { uses: [{ name: "LP" }], product: "Album" });
@@ -21,7 +21,7 @@ test("a bundle that bypasses a limit or a date is reported until the terms cover
   assert.deepEqual(await ok("GET /sale-warnings"), []);
 });
 
-test("a sale is reported if its items are hidden, it has no limit, or a bundle exceeds its limit", async (t) => {
+test("GET /sale-warnings reports a sale with hidden items, without unitsPerBuyer, or with a bundle larger than unitsPerBuyer", async (t) => {
   const { ok, add } = await shopFor(t);
   await add("LP", { quantity: 4, hidden: true, maxPerCustomer: 3, coversBundles: true });
   await ok("POST /sales", { name: "drop", items: ["LP"] });
@@ -35,7 +35,7 @@ test("a sale is reported if its items are hidden, it has no limit, or a bundle e
   assert.deepEqual(kindsOf(await ok("GET /sale-warnings")), ["bundle-too-large"]);
 });
 
-test("a sale is reported if its scarcest item can go to a later buyer, or slows down admissions", async (t) => {
+test("GET /sale-warnings reports a sale whose scarcest item may go to a later buyer, or slows admissions down", async (t) => {
   const { ok, add, world } = await shopFor(t);
   const client = new BazaarClient({ url: world.url });
   t.after(() => client.close());

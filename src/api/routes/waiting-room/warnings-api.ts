@@ -1,4 +1,7 @@
-/** The warnings about sales and bundles over HTTP, with their texts. */
+/**
+ * `GET /sale-warnings`: lists likely mistakes in the setup of running sales and of bundles, each with an explanation
+ * and advice.
+ */
 import { bundleWarningsMax, type Warning, warningRow } from "../../../features/waiting-room/warnings.ts";
 import { shellWord } from "../../../lib/shell-word.ts";
 import { correctionsSince } from "../../../market/versions.ts";
@@ -36,15 +39,15 @@ const texts: Readonly<
     advice: recreateSaleAdvice(unitsPerBuyer),
   }),
   "separate-stocks": ({ name, item }) => ({
-    title: `The sale ${quote(name)} keeps units for each admitted buyer, but not of each item`,
+    title: `The sale ${quote(name)} reserves units for each admitted buyer, but not of each separate item`,
     meaning: `Of the buyers who are admitted together, a later one can take the last ${quote(item)}.`,
-    advice: `Choose the sale's pacing: "scarcest" keeps the order for each item but can take hours, and "total" stays fast. ${pacingAdvice(name, "scarcest")}`,
+    advice: `Choose the sale's pacing: "scarcest" serves buyers in queue order for every item but can take hours, and "total" stays fast. ${pacingAdvice(name, "scarcest")}`,
   }),
   "slow-pacing": ({ name, item }) => ({
     title: `${quote(item)} slows the sale ${quote(name)} down`,
     meaning:
       "Only as many buyers are admitted as could all get this item, and none while its last units are held. The sale may take hours.",
-    advice: `Retire the item, and bring it back before the others run out, or the queue is told that all is sold. Or change the pacing to "total", which lets buyers who are admitted together compete for it. ${pacingAdvice(name, "total")}`,
+    advice: `Retire the item for now. Bring it back before the other items run out, because otherwise buyers are told that the sale is sold out. Or change the pacing to "total", which lets buyers who are admitted together compete for it. ${pacingAdvice(name, "total")}`,
   }),
   "bypassed-terms": ({ name, item }) => ({
     title: `Bundles bypass the limits or sale dates of ${quote(name)}`,

@@ -25,7 +25,7 @@ const refused = {
   "no address": ["", "localhost", "1.2.3"],
 };
 
-test("only globally reachable addresses count as public", () => {
+test("only globally reachable IP addresses count as public addresses for webhooks", () => {
   for (const [what, addresses] of Object.entries(refused))
     for (const address of addresses) assert.equal(isPublicAddress(address), false, `${what}: ${address}`);
   for (const address of ["8.8.8.8", "172.32.0.1", "100.128.0.1", "2606:4700::1111", "2001:4860::8888"])
@@ -33,14 +33,14 @@ test("only globally reachable addresses count as public", () => {
   assert.equal(isPublicAddress("64:ff9b::8.8.8.8"), true, "a public address behind NAT64");
 });
 
-test("this machine's own public addresses are refused, in every notation", () => {
+test("a webhook may not connect to this machine's own public addresses, in any notation", () => {
   const allows = allowsPublicAddresses(() => ["9.9.9.9", "2620:fe::fe", "fe80::1%eth0"]);
   for (const own of ["9.9.9.9", "64:ff9b::9.9.9.9", "2620:fe::fe", "2620:fe:0:0::fe"])
     assert.equal(allows(own), false, own);
   assert.deepEqual([allows("9.9.9.10"), allows("2620:fe::ff")], [true, true]);
 });
 
-test("addresses in this machine's IPv6 networks are refused", () => {
+test("a webhook may not connect to addresses in this machine's own IPv6 networks", () => {
   const allows = allowsPublicAddresses(() => [
     "9.9.9.9/24",
     "2620:fe:0:12f::7/60",
@@ -53,14 +53,14 @@ test("addresses in this machine's IPv6 networks are refused", () => {
     assert.equal(allows(other), true, other);
 });
 
-test("all addresses are refused if this machine's own addresses cannot be listed", () => {
+test("a webhook may not connect to any address if this machine's own addresses cannot be listed", () => {
   const allows = allowsPublicAddresses(() => {
     throw new Error("uv_interface_addresses returned Unknown system error 97");
   });
   assert.equal(allows("8.8.8.8"), false);
 });
 
-test("a URL is refused if its host is a disallowed address, however it is written", () => {
+test("a webhook URL is refused if its host is a non-public IP address, even in hexadecimal, octal or IPv6 notation", () => {
   const names = (url: string): boolean => namesRefusedAddress(new URL(url), isPublicAddress);
   for (const host of ["127.0.0.1", "0x7f.1", "2130706433", "0177.0.0.1", "[::1]", "[::ffff:a9fe:a9fe]"])
     assert.equal(names(`http://${host}:8000/x`), true, host);

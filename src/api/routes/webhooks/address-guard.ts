@@ -1,9 +1,9 @@
 /**
- * Decides to which addresses webhooks may connect. Whoever can add a webhook must not reach through it what only this
- * machine or its network can reach.
+ * Decides which addresses webhooks may connect to. This prevents server-side request forgery: somebody who can add a
+ * webhook must not use it to reach services that only this machine or its network can reach.
  *
- * Allowed are the addresses that anybody on the Internet can reach, by IANA's registries of special-purpose addresses
- * (www.iana.org/assignments/iana-ipv4-special-registry and iana-ipv6-special-registry).
+ * Only addresses that anybody on the Internet can reach are allowed, according to IANA's registries of special-purpose
+ * addresses (www.iana.org/assignments/iana-ipv4-special-registry and iana-ipv6-special-registry).
  */
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
@@ -11,7 +11,7 @@ import ipaddr from "ipaddr.js";
 
 export type AllowsAddress = (address: string) => boolean;
 
-/** A service of Azure that only its virtual machines reach. It is in no registry. */
+/** The address of an Azure service that only Azure's virtual machines can reach. IANA's registries do not list it. */
 const azureHost = "168.63.129.16";
 
 /** The only IPv6 range from which IANA currently assigns global addresses. */
@@ -21,18 +21,19 @@ const globalUnicast = ipaddr.IPv6.parseCIDR("2000::/3");
 const nat64 = ipaddr.IPv6.parseCIDR("64:ff9b::/96");
 
 /**
- * Parses the address that a connection would really reach. Undefined for an address with a zone, such as fe80::1%eth0,
- * which belongs to one link.
+ * Parses an IP address into the one that a connection would really reach, undoing NAT64. Returns undefined if it is
+ * invalid, or has a zone (as in fe80::1%eth0) and so is local to one link.
  */
 function parse(address: string): ipaddr.IPv4 | ipaddr.IPv6 | undefined {
-  // The library would also read forms such as 0x7f.1, which sockets take for names.
+  // Check with `isIP` first: ipaddr.js would also accept forms such as 0x7f.1, which Node's sockets treat as host
+  // names.
   if (isIP(address) === 0 || address.includes("%")) return undefined;
   const parsed = ipaddr.parse(address);
   const isTranslated = parsed instanceof ipaddr.IPv6 && parsed.match(nat64);
   return isTranslated ? ipaddr.fromByteArray(parsed.toByteArray().slice(-4)) : parsed;
 }
 
-/** Whether the address can be reached from everywhere. */
+/** Whether an IP address can be reached from anywhere on the Internet. */
 export function isPublicAddress(address: string): boolean {
   const parsed = parse(address);
   if (parsed?.range() !== "unicast") return false;
@@ -40,8 +41,8 @@ export function isPublicAddress(address: string): boolean {
 }
 
 /**
- * The addresses of this machine's own interfaces, which may be public, with the lengths of their prefixes. They may change
- * while the process runs.
+ * Lists the addresses of this machine's own interfaces, in CIDR notation. They may be public, and may change while the
+ * process runs.
  */
 function machineAddresses(): readonly string[] {
   return Object.values(networkInterfaces()).flatMap((each = []) =>
@@ -50,14 +51,15 @@ function machineAddresses(): readonly string[] {
 }
 
 /**
- * A site has a /48 at most (RFC 6177). An interface with a shorter prefix, such as a VPN's, leads to other networks, and
- * refusing all of them could refuse the Internet.
+ * The shortest IPv6 prefix that counts as this machine's own network: a site has at most a /48 (RFC 6177). An interface
+ * with a shorter prefix, such as a VPN's, leads to other networks, and refusing all of them could block the whole
+ * Internet.
  */
 const sitePrefixBits = 48;
 
 /**
- * Allows public addresses other than this machine's, which `own` lists as `address/bits`. If they cannot be listed,
- * nothing is allowed.
+ * Returns a check that allows public addresses, except this machine's own. `own` lists those as `address/bits`. If they
+ * cannot be listed, no address is allowed.
  */
 export function allowsPublicAddresses(own: () => readonly string[] = machineAddresses): AllowsAddress {
   return (address) => {
@@ -65,13 +67,16 @@ export function allowsPublicAddresses(own: () => readonly string[] = machineAddr
     try {
       return !own().some((each) => isOwnOrSameNetwork(address, each));
     } catch {
-      // Services that may not open netlink sockets cannot list their interfaces.
+      // Listing the interfaces fails if the process may not open netlink sockets. Refuse the address then.
       return false;
     }
   };
 }
 
-/** Whether the address is this machine's, or in its IPv6 network. Hosts in a private IPv6 network have public addresses. */
+/**
+ * Whether an address is this machine's own, or in the same IPv6 network. In IPv6, even a private network's hosts have
+ * public addresses.
+ */
 function isOwnOrSameNetwork(address: string, own: string): boolean {
   const [host = "", length] = own.split("/");
   const [target, mine] = [parse(address), parse(host)];
@@ -80,10 +85,10 @@ function isOwnOrSameNetwork(address: string, own: string): boolean {
   return target.match(mine, mine.kind() === "ipv4" ? 32 : bits >= sitePrefixBits ? bits : 128);
 }
 
-/** The address check that `--allow-private-webhooks` selects. */
+/** The address check for `--allow-private-webhooks`, which allows everything. */
 export const allowsAllAddresses: AllowsAddress = () => true;
 
-/** The host as sockets take it: an IPv6 address without brackets. */
+/** Returns a URL's host in the form that sockets expect, which for an IPv6 address is without brackets. */
 export function hostOf({ hostname }: URL): string {
   return hostname.replace(/^\[(.*)\]$/, "$1");
 }

@@ -1,7 +1,7 @@
 /**
- * Opens connections to webhooks, only to allowed addresses. A name is resolved once, for the connection itself, so its
- * owner cannot name one address when it is checked and another one when it is used. The address of the open connection
- * is checked again before anything is sent.
+ * Opens connections to webhook receivers, but only to allowed addresses. A host name is resolved only once, by the
+ * connection itself, which prevents DNS rebinding (one address for the check, and another for the connection). The
+ * address of the open connection is checked again before anything is sent.
  */
 import { lookup as lookUpInDns } from "node:dns";
 import { connect, isIP, type LookupFunction, type Socket } from "node:net";
@@ -11,9 +11,9 @@ import { webhookLimits } from "./limits.ts";
 
 export interface ConnectionOptions {
   readonly allows: AllowsAddress;
-  /** Resolves names; by default as the operating system does. */
+  /** The function that resolves host names. Defaults to the operating system's resolver. */
   readonly lookup?: LookupFunction;
-  /** The certificates of the authorities that are trusted, instead of the usual ones. */
+  /** The CA certificates to trust for TLS, instead of the default ones. */
   readonly ca?: string;
 }
 
@@ -28,7 +28,7 @@ export class AddressNotAllowed extends Error {
   }
 }
 
-/** Passes only allowed addresses on to the socket. */
+/** Wraps a DNS lookup function so that it returns only allowed addresses, and fails if there are none. */
 function allowedLookup({ allows, lookup = lookUpInDns }: ConnectionOptions): LookupFunction {
   return (hostname, options, callback) => {
     lookup(hostname, { ...options, all: true }, (error, found) => {
@@ -42,7 +42,10 @@ function allowedLookup({ allows, lookup = lookUpInDns }: ConnectionOptions): Loo
   };
 }
 
-/** Returns the socket while it is still connecting, so that the caller can destroy it. */
+/**
+ * Connects to the URL's host, and then calls `opened`. Returns the still connecting socket, so that the caller can
+ * abort it.
+ */
 export function openAllowedConnection(
   url: URL,
   options: ConnectionOptions,
@@ -68,7 +71,7 @@ export function openAllowedConnection(
       const secured = connectTls({
         socket,
         host,
-        // A server name is never an address (RFC 6066, section 3).
+        // TLS's server name indication must not be an IP address (RFC 6066, section 3).
         ...(isIP(host) === 0 && { servername: host }),
         ...(options.ca !== undefined && { ca: options.ca }),
       });
@@ -78,7 +81,7 @@ export function openAllowedConnection(
   return socket;
 }
 
-/** Calls `then` once: at the event, or with the error if the socket is closed before. */
+/** Calls `then` once: when the socket emits `event`, or with an error if the socket closes first. */
 function whenOpen(
   socket: Socket,
   event: "connect" | "secureConnect",

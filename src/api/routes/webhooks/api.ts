@@ -1,4 +1,7 @@
-/** The calls that add, list, remove and resume webhooks and rotate their secrets, and the description of a delivery. */
+/**
+ * The HTTP routes that add, list, remove and resume webhooks and rotate their secrets. Also describes a delivery for
+ * OpenAPI.
+ */
 
 import { randomInt } from "node:crypto";
 import { overlapSeconds } from "../../../features/webhooks/overlap.ts";
@@ -94,7 +97,7 @@ const idInPath: PathParameter<Position> = {
 };
 
 const privateAddress = malformed(
-  "url has an address of this machine, or of a network that is not public. To allow that, start the market with --allow-private-webhooks.",
+  "url points to this machine or to a private network, which webhooks may not reach by default. To allow that, start the market with --allow-private-webhooks.",
 );
 
 const allowsPrivate = ({ config }: RouteContext): boolean =>

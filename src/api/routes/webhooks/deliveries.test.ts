@@ -10,7 +10,7 @@ import type { Query } from "../../../protocol/reads/read-request.ts";
 import type { OnAnswer } from "../../http/services/replica-client.ts";
 import { Deliveries, type DeliveriesHost } from "./deliveries.ts";
 
-test("in an idle market, a front-end reads changes only when it renews its claim, and at once after a change", async (t) => {
+test("while a market is idle, webhook delivery polls for changes only every few seconds, and polls at once when there is a change", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
   const market = new FakeMarket(stocks);
   const id = { kind: "session", session: sessionId(2), sequence: 1 } as const;

@@ -1,7 +1,8 @@
 /**
- * This front-end's part of the deliveries to webhooks. The market knows how far each webhook is and which front-end
- * delivers to it. Every second this class looks for webhooks that no front-end delivers to, claims them, and reports
- * what it has delivered, in one command for all of them. In an idle market it does so only when its claims need renewal.
+ * Runs this front-end's share of the deliveries to webhooks. The market stores how far each webhook has got, and which
+ * front-end has *claimed* it, that is, delivers to it. Every second, this class claims the webhooks that no front-end
+ * has claimed, and reports its progress on all of its webhooks in one command. In an idle market it does so only when
+ * its claims need renewal.
  */
 
 import { encodeCommand } from "../../../app/schema.ts";
@@ -33,7 +34,7 @@ export interface DeliveriesHost {
   >;
   readonly renderer: Renderer;
   readonly connections: ConnectionOptions;
-  /** The secret that the command at this position made. */
+  /** Returns the webhook secret that was created by the command at this position. */
   secretOf(made: Position): string;
   emit(event: ProcessEvent): void;
   readonly random: Random;
@@ -46,9 +47,9 @@ export interface DeliveriesHost {
 interface RunningDelivery {
   readonly delivery: Delivery;
   readonly receiver: Receiver;
-  /** The delivery attempts that have been reported to the market. */
+  /** The counts of delivery attempts as of the last report to the market. */
   reported: Attempts;
-  /** The webhook's row with the newest secret that has been read. */
+  /** The webhook's stored row. Of all the versions read so far, this is the one with the newest secret. */
   row: WebhookRow;
 }
 
@@ -62,7 +63,10 @@ export class Deliveries {
   #wakeUp: PromiseWithResolvers<void> | undefined;
   #inRound = false;
   #stopped = false;
-  /** The position of the last report. Webhooks are never read from an earlier state. */
+  /**
+   * The position at which this front-end's last progress report was applied. Webhooks are never read from an earlier
+   * state.
+   */
   #reportedAt = position(0);
   #failed = 0;
   readonly #finished = { delivered: 0, failed: 0 };
@@ -93,7 +97,9 @@ export class Deliveries {
     );
   }
 
-  /** Ends all deliveries, and gives up the claims, so that other front-ends can continue at once. */
+  /**
+   * Ends all deliveries, and releases this front-end's webhooks, so that other front-ends can take them over at once.
+   */
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -127,18 +133,22 @@ export class Deliveries {
     this.#wakeUp = undefined;
   }
 
-  /** In an idle market, a delivery that has caught up waits for the next change or the next round. */
+  /**
+   * Returns a function that reads the next page of changes. In an idle market, once it has caught up, it first waits
+   * for a new change or for this class's next periodic check.
+   */
   #pageReader(): (after: Position) => Promise<ChangePage | undefined> {
     let hasCaughtUp = false;
     return async (after) => {
       if (hasCaughtUp && this.#host.replicas.isWorkIdle) {
         this.#wakeUp ??= Promise.withResolvers();
         await this.#wakeUp.promise;
-        // A follower may not yet have applied the change that the leader reported.
+        // Read up to the leader's position, because a follower may not yet have applied the change that the leader
+        // announced.
         if (!this.#host.replicas.isWorkIdle) return await this.#readLatest(after);
       }
       const page = await this.#readPage(after, webhookLimits.page, after);
-      // The encoded rows begin with their count.
+      // The encoded rows begin with their count, so a first byte of 0 means an empty page.
       hasCaughtUp = page?.rows[0] === 0;
       return page;
     };
@@ -155,7 +165,7 @@ export class Deliveries {
       const running = this.#running.get(row.id);
       if (running !== undefined) {
         retryIfResumed(running, row);
-        // A replica that lags must not bring an earlier secret back.
+        // Keep only a newer secret: a read from a lagging replica must not bring back one that was rotated out.
         if (currentSecret(row) > currentSecret(running.row)) running.row = row;
       } else if (row.failure?.isFinal === true) continue;
       else if (row.claim === undefined)
@@ -180,7 +190,10 @@ export class Deliveries {
     }
   }
 
-  /** Reports new delivery results to the market, and periodically renews this front-end's claims. */
+  /**
+   * Reports delivery progress to the market, claims new webhooks, and periodically renews the claims on this
+   * front-end's own.
+   */
   async #report(claims: readonly WebhookReport[]): Promise<void> {
     const nowMs = this.#host.now();
     const renews = nowMs >= this.#nextRenewalMs;
@@ -194,7 +207,7 @@ export class Deliveries {
     if (reports.length > 0 && !(await this.#submit(reports))) return;
     for (const { running, attempts, report } of sent) {
       running.reported = attempts;
-      // The delivery's loop has ended. A webhook that is resumed needs a new delivery.
+      // The delivery has given up for good, so remove it. If the webhook is resumed, a new delivery is started.
       if (report.isFinal) this.#fail(running.delivery);
     }
     if (renews) this.#nextRenewalMs = nowMs + webhookLimits.renewMs;
@@ -209,7 +222,7 @@ export class Deliveries {
     this.#end(webhook);
   }
 
-  /** Returns whether the market has applied the reports. */
+  /** Submits progress reports as one command. Resolves to whether the market has applied it. */
   #submit(reports: readonly WebhookReport[]): Promise<boolean> {
     const { replicas, frontend, now } = this.#host;
     const nowMs = now();
@@ -261,7 +274,7 @@ export class Deliveries {
     this.#running.set(webhook, running);
     delivery.run().catch((error: unknown) => {
       if (this.#running.get(webhook)?.delivery !== delivery) return;
-      // This front-end keeps its claim, so the next round restarts the delivery.
+      // The webhook stays assigned to this front-end, so the next periodic check restarts its delivery.
       delivery.counts.failed++;
       emit({ kind: "webhook-failing", webhook, error: `unexpected error: ${String(error)}` });
       this.#end(webhook);
@@ -303,7 +316,7 @@ export class Deliveries {
   }
 }
 
-/** An operator who resumes a webhook that is failing wants the next attempt now. */
+/** Retries a failing delivery immediately if an operator has resumed its webhook, which clears the stored failure. */
 function retryIfResumed({ delivery, reported }: RunningDelivery, { failure }: WebhookRow): void {
   if (delivery.error !== undefined && !delivery.hasNews(reported) && failure === undefined)
     delivery.retryNow();

@@ -1,4 +1,7 @@
-/** Several deliveries to one webhook, as after failovers: the receiver may get repeats, but never a gap. */
+/**
+ * Runs overlapping deliveries to one webhook, as happens after failovers. The receiver may get duplicates, but never a
+ * gap.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
@@ -18,7 +21,7 @@ const failed: Attempt = { kind: "failed", error: "status 500", isGone: false, re
 const noAttempts = { delivered: 0, failed: 0 };
 const everything = { kind: "changes", limit: 1_000, withinMs: 0 } as const;
 
-/** A market in which some positions have several changes. */
+/** Builds a market with 20 holds and orders, in which some commands cause several changes at the same position. */
 function tradedMarket(): FakeMarket {
   const market = new FakeMarket(stocks);
   const id = (sequence: number) => ({ kind: "session", session: sessionId(2), sequence }) as const;
@@ -43,7 +46,7 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
     for (let turns = integerBetween(random, 0, 3); turns > 0; turns--) await setImmediate();
     if (random() < 0.1) return failed;
     received.push(id);
-    // The receiver has the change, and its reply is lost.
+    // Sometimes the receiver gets the change, but its reply is lost.
     return random() < 0.1 ? failed : { kind: "delivered" };
   };
   const begin = (): void => {
@@ -79,12 +82,12 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
   return received;
 }
 
-test("despite failures, the receiver gets all changes in order and without gaps, apart from duplicates", async (t) => {
+test("despite failures and failovers, a webhook's receiver gets all changes in order and without gaps, though some twice", async (t) => {
   const market = tradedMarket();
   const { rows } = market.rows({ ...everything, after: 0 });
   const expected = Array.from(renderChanges(renderer, rows), ({ id }) => id);
   assert.ok(expected.length > 60);
-  // Pauses end at once.
+  // Make the pauses between retries end at once.
   t.mock.method(globalThis, "setTimeout", (then: () => void) => void setImmediate().then(then));
   let repeats = 0;
   for (let seed = 1; seed <= 50; seed++) {
@@ -95,7 +98,7 @@ test("despite failures, the receiver gets all changes in order and without gaps,
   assert.ok(repeats > 100, `${repeats} repeats`);
 });
 
-/** A delivery of everything from the beginning, in pages of five rows. */
+/** Creates a delivery of all the market's changes from the beginning, which reads them in pages of five rows. */
 function deliveryOf(market: FakeMarket, host: Pick<DeliveryHost, "post" | "wallClock">, onRead = () => {}) {
   const row = { id: position(1), url: "", at: 0, delivered: position(0) };
   return new Delivery(row, {
@@ -111,7 +114,7 @@ function deliveryOf(market: FakeMarket, host: Pick<DeliveryHost, "post" | "wallC
   });
 }
 
-test("a failure is reported once, so that a later report cannot undo an operator's resume", async () => {
+test("a failed delivery attempt is reported to the market only once, so that a later report cannot undo an operator's resume", async () => {
   let posts = 0;
   const post = async (): Promise<Attempt> => (++posts === 1 ? { kind: "delivered" } : failed);
   const delivery = deliveryOf(tradedMarket(), { post, wallClock: () => 0 });
@@ -125,7 +128,7 @@ test("a failure is reported once, so that a later report cannot undo an operator
   await ended;
 });
 
-test("the reported delivery lag persists between pages, and drops to zero when no changes remain", async () => {
+test("a webhook's lag metric stays above zero between pages of changes, and drops to zero when all are delivered", async () => {
   const lags: number[] = [];
   const post = async (): Promise<Attempt> => ({ kind: "delivered" });
   const host = { post, wallClock: () => Number.MAX_SAFE_INTEGER };

@@ -1,9 +1,9 @@
 /**
- * Delivers changes to one webhook, in order: the next one is sent when the receiver has accepted the one before it. So
- * the receiver may get a change twice, but never one without those before it.
+ * Delivers changes to one webhook, in order: each is sent only after the receiver has accepted the previous one. So the
+ * receiver may get a change twice, but never misses an earlier one.
  *
- * A change may wait for hours, and its customer may be erased meanwhile. So a change that names one is sent only from
- * a page that was read a moment ago, and the reply to an erasure waits for as long.
+ * A change may wait for hours, and its customer may be erased meanwhile. So a change that names a customer is sent only
+ * if it was read within the last `changeLimits.freshMs`, and the reply to an erasure is delayed by the same time.
  */
 
 import { schema } from "../../../app/schema.ts";
@@ -28,12 +28,12 @@ export interface Message {
 
 export interface DeliveryHost {
   readonly renderer: Renderer;
-  /** Changes after this position. Undefined if no replica answers. */
+  /** Reads a page of the changes after this position. Resolves to undefined if no replica answers. */
   readPage(after: Position): Promise<ChangePage | undefined>;
-  /** The first changes after this position, from a state that includes every change acknowledged before the call. */
+  /** Like `readPage`, but linearizable: it reads a state that includes every change acknowledged before the call. */
   readLatest(after: Position): Promise<ChangePage | undefined>;
   post(message: Message): Promise<Attempt>;
-  /** Called when an attempt fails after a successful one. */
+  /** Called when deliveries start to fail, but not again for the failed retries. */
   onFailing(error: string): void;
   onRecovered(): void;
   readonly random: Random;
@@ -43,7 +43,7 @@ export interface DeliveryHost {
   wallClock(): number;
 }
 
-/** Numbers of attempts by their result. */
+/** How many delivery attempts have succeeded, and how many have failed. */
 export interface Attempts {
   readonly delivered: number;
   readonly failed: number;
@@ -56,7 +56,7 @@ interface Failure {
 
 export class Delivery {
   readonly webhook: Position;
-  /** Attempts by their result. */
+  /** How many attempts of this delivery have succeeded, and how many have failed. */
   readonly counts = { delivered: 0, failed: 0 };
   readonly #host: DeliveryHost;
   #delivered: Position;
@@ -64,7 +64,10 @@ export class Delivery {
   #failingSinceMs: number | undefined;
   /** The time of the change that is being delivered, in Unix milliseconds. */
   #currentAt: number | undefined;
-  /** The changes of the last `readLatest` by their ids, and until when they may be sent. */
+  /**
+   * The changes from the last `readLatest`, keyed by id, and the time after which they must be read again before
+   * sending.
+   */
   #fresh = { untilMs: 0, changes: new Map<string, RenderedChange>() };
   #stopped = false;
   #endPause: (() => void) | undefined;
@@ -80,17 +83,23 @@ export class Delivery {
     return this.#failure?.error;
   }
 
-  /** The age of the oldest change that the receiver lacks, as far as it is known here. */
+  /**
+   * The age of the oldest change that the receiver has not yet accepted, as far as this front-end knows. 0 if there is
+   * none.
+   */
   get lagMs(): number {
     return this.#currentAt === undefined ? 0 : Math.max(0, this.#host.wallClock() - this.#currentAt);
   }
 
-  /** Whether there were attempts after those of the last report. */
+  /** Whether any attempts were made since the last report, whose counts are given. */
   hasNews({ delivered, failed }: Attempts): boolean {
     return this.counts.delivered !== delivered || this.counts.failed !== failed;
   }
 
-  /** Reports only what is new since the last report. Repeating an old failure would undo an operator's resume. */
+  /**
+   * Builds the progress report for the market. It has a failure only if that is new since the `last` report, because
+   * repeating an old failure would undo an operator's resume.
+   */
   report(last: Attempts, releases: boolean): WebhookReport {
     const accepted = this.counts.delivered > last.delivered;
     const common = { webhook: this.webhook, delivered: this.#delivered, accepted, isFinal: false, releases };
@@ -112,19 +121,20 @@ export class Delivery {
     this.#endPause?.();
   }
 
-  /** Ends the pause after a failed attempt. */
+  /** Cuts short the pause after a failed attempt, and resets the backoff. */
   retryNow(): void {
     this.#failingSinceMs = undefined;
     this.#endPause?.();
   }
 
-  /** Returns whether the page had changes. */
+  /** Delivers every change in a page. Resolves to whether the page had any. */
   async #deliverPage({ rows, next }: ChangePage): Promise<boolean> {
     let last: Position | undefined;
     try {
       for (const rendered of renderChanges(this.#host.renderer, rows)) {
         const { row } = rendered;
-        // All changes of the position before are delivered.
+        // A position can have several changes. Once the next position begins, all changes of the previous one are
+        // delivered.
         if (last !== undefined && row.position !== last) this.#delivered = last;
         last = row.position;
         this.#currentAt = row.at;
@@ -132,17 +142,17 @@ export class Delivery {
         if (this.#stopped) return true;
       }
     } catch (error) {
-      // A damaged answer counts as none.
+      // Treat a page that cannot be decoded like a failed read: it is read again after a pause.
       if (error instanceof DecodeError) return false;
       throw error;
     }
-    // After a page with changes there may be more, which are about as old.
+    // Reset the lag only after an empty page. A page with changes may be followed by more that are about as old.
     if (last === undefined) this.#currentAt = undefined;
     this.#delivered = next;
     return last !== undefined;
   }
 
-  /** Returns when the receiver has the change, or the delivery is stopped. */
+  /** Sends one change, and retries with backoff until the receiver accepts it or the delivery is stopped. */
   async #deliver(rendered: RenderedChange): Promise<void> {
     const { post, now, random, onFailing, onRecovered } = this.#host;
     while (!this.#stopped) {
@@ -193,7 +203,10 @@ export class Delivery {
   }
 }
 
-/** A note is erased with the customer of its order. */
+/**
+ * Whether a change has personal data. A note attached to it counts too, because notes are erased with the order's
+ * customer.
+ */
 const namesCustomer = ({ row, change }: RenderedChange): boolean =>
   row.changes.some(
     (each) => (each === change || each.kind === "acted") && personalRow(schema, each)?.customer !== undefined,

@@ -1,4 +1,4 @@
-/** Runs the receiver of docs/webhooks.md, exactly as it is written there, as a process of its own. */
+/** Runs the example webhook receiver from docs/webhooks.md, exactly as it is written there, in a child process. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

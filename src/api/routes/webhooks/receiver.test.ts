@@ -1,4 +1,4 @@
-/** Deliveries to servers on loopback. Names are resolved by the tests themselves. */
+/** Tests webhook requests against servers on loopback. The tests replace DNS with their own lookup function. */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -61,7 +61,7 @@ const failure = (error: string, more: object = {}): object => ({
   ...more,
 });
 
-test("a delivery sends its body and headers, and keeps the connection open", async (t) => {
+test("a webhook request has the given body and headers, and the next request reuses its connection", async (t) => {
   const seen: unknown[] = [];
   const sockets = new Set<unknown>();
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -78,7 +78,7 @@ test("a delivery sends its body and headers, and keeps the connection open", asy
   assert.deepEqual([seen.length, sockets.size], [2, 1]);
 });
 
-test("only 2xx is a success, and redirects are not followed", async (t) => {
+test("only a 2xx reply counts as a successful webhook delivery, and redirects are not followed", async (t) => {
   let status = 200;
   let requests = 0;
   const receiver = await served(t, (_, response) => {
@@ -96,7 +96,7 @@ test("only 2xx is a success, and redirects are not followed", async (t) => {
   assert.equal(requests, 4);
 });
 
-test("a long reply is not read to its end", async (t) => {
+test("a webhook delivery succeeds even if the receiver's reply body never ends", async (t) => {
   const receiver = await served(t, (_, response) => {
     const write = (): void => {
       if (!response.destroyed) response.write("x".repeat(16_384), () => setImmediate(write));
@@ -106,7 +106,7 @@ test("a long reply is not read to its end", async (t) => {
   assert.deepEqual(await receiver.post("{}", {}), { kind: "delivered" });
 });
 
-test("a keep-alive connection that the receiver has closed is replaced", async (t) => {
+test("a webhook request is sent again on a new connection if the receiver has closed the idle one", async (t) => {
   let requests = 0;
   const receiver = await served(t, (request, response) => {
     requests++;
@@ -118,7 +118,7 @@ test("a keep-alive connection that the receiver has closed is replaced", async (
   assert.equal(requests, 3);
 });
 
-test("an attempt fails if no server listens, and close() aborts a request in flight", async (t) => {
+test("a webhook request fails if no server listens, or if close() is called while it is in flight", async (t) => {
   const server = createServer();
   const port = await listen(t, server);
   const unanswered = receiverFor(t, `http://127.0.0.1:${port}`);
@@ -134,7 +134,7 @@ test("an attempt fails if no server listens, and close() aborts a request in fli
   assert.deepEqual(await receiverFor(t, `http://127.0.0.1:${port}`).post("{}", {}), failure("ECONNREFUSED"));
 });
 
-test("an attempt ends in time, whatever the receiver or its name server does", async (t) => {
+test("a webhook request times out if DNS or the receiver does not answer, or if the reply stalls", async (t) => {
   let requests = 0;
   const server = createServer((_, response) => {
     // At first there is no reply, then one that does not end, then a good one.
@@ -155,7 +155,7 @@ test("an attempt ends in time, whatever the receiver or its name server does", a
   assert.deepEqual([await receiver.post("{}", {}), requests], [{ kind: "delivered" }, 3]);
 });
 
-test("nothing connects to an address that is not allowed", async (t) => {
+test("a webhook request is never sent to a disallowed address, whether it is given directly or resolved from a name", async (t) => {
   let connections = 0;
   let received = 0;
   const server = createTcpServer((socket) => {
@@ -187,7 +187,9 @@ test("nothing connects to an address that is not allowed", async (t) => {
 
 const hasOpenssl = spawnSync("openssl", ["version"]).status === 0;
 
-test("the certificate must be valid for the URL's host", { skip: !hasOpenssl }, async (t) => {
+test("an HTTPS webhook request fails unless the receiver's certificate is trusted and matches the URL's host", {
+  skip: !hasOpenssl,
+}, async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-certificate-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const [key, cert] = [join(directory, "key.pem"), join(directory, "cert.pem")];

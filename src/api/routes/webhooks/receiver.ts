@@ -1,8 +1,8 @@
 /**
- * Sends requests to one webhook, one at a time, over one connection that stays open between them.
+ * Sends HTTP requests to one webhook's URL, one at a time, over a single keep-alive connection.
  *
- * Redirects are not followed, as Standard Webhooks recommends: a redirect counts as a failure, so the address that is
- * allowed is the only one that is reached.
+ * Redirects are not followed, as Standard Webhooks recommends. A redirect counts as a failure, so it cannot lead to an
+ * address that is not allowed.
  */
 import { Agent, type ClientRequest, type IncomingMessage, request } from "node:http";
 import type { Socket } from "node:net";
@@ -10,14 +10,14 @@ import { AddressNotAllowed, type ConnectionOptions, openAllowedConnection } from
 import { webhookLimits } from "./limits.ts";
 import { retryAfterMs } from "./retry-pause.ts";
 
-/** The result of an attempt. */
+/** The result of one attempt to deliver a change to a webhook. */
 export type Attempt =
   | { readonly kind: "delivered" }
   | {
       readonly kind: "failed";
       /** The error message. It is short, because the market stores it. */
       readonly error: string;
-      /** The receiver wants no more requests. */
+      /** Whether the receiver answered 410 Gone, which means that it wants no more requests. */
       readonly isGone: boolean;
       /** The delay that the receiver requested with `Retry-After`. */
       readonly retryAfterMs: number;
@@ -48,7 +48,7 @@ export class Receiver {
     this.#agent.createConnection = (_, opened) => {
       let connecting: Socket | undefined;
       connecting = openAllowedConnection(this.#url, this.#options, (error, connection) => {
-        // The next attempt may have begun.
+        // Clear the field only if it still holds this socket: a later attempt may have begun to connect already.
         if (this.#connecting === connecting) this.#connecting = undefined;
         // The callback's type requires a connection, but Node itself omits it on errors.
         opened?.(error, connection as Socket);
@@ -58,10 +58,10 @@ export class Receiver {
     };
   }
 
-  /** Never rejects. */
+  /** Sends one POST request, and resolves to its result. It never rejects: errors become failed attempts. */
   async post(body: string, headers: Readonly<Record<string, string>>): Promise<Attempt> {
     const attempt = await this.#send(body, headers);
-    // The receiver may have closed the idle connection at the same moment.
+    // Retry once on a new connection if the receiver closed the idle one just as the request was sent.
     return attempt === "connection-was-stale" ? await this.#sendAnew(body, headers) : attempt;
   }
 
@@ -70,7 +70,7 @@ export class Receiver {
     return attempt === "connection-was-stale" ? failedAttempt("ECONNRESET") : attempt;
   }
 
-  /** Ends the current request, which then fails. */
+  /** Closes the connection. A request that is in flight then fails. */
   close(): void {
     this.#request?.destroy();
     this.#connecting?.destroy();
@@ -111,7 +111,10 @@ export class Receiver {
   }
 }
 
-/** Reads the reply to its end, so that the connection can be used again. A long one ends the connection instead. */
+/**
+ * Discards the reply's body, so that the connection can be reused. If the body is too long, the connection is closed
+ * instead.
+ */
 function readReply(response: IncomingMessage, then: () => void): void {
   let bytes = 0;
   response.on("data", (chunk: Buffer) => {

@@ -1,10 +1,11 @@
-/** How long to wait before a change is sent again. */
+/** Computes how long to wait before retrying a failed webhook delivery. */
 import type { Random } from "../../../lib/random.ts";
 import { webhookLimits } from "./limits.ts";
 
 /**
- * A pause is as long as the change has been failing already, so pauses about double. This needs no count of attempts, which a
- * front-end that takes over would not know. Jitter keeps webhooks with the same receiver apart.
+ * Returns the pause before the next retry. It equals the time for which the delivery has been failing, so pauses
+ * roughly double. This needs no count of attempts, which a front-end that takes over would not know. Jitter keeps
+ * several webhooks with the same receiver from retrying together.
  */
 export function retryPauseMs(failingMs: number, random: Random): number {
   const { firstPauseMs, longestPauseMs } = webhookLimits;
@@ -12,7 +13,9 @@ export function retryPauseMs(failingMs: number, random: Random): number {
   return pauseMs * (0.75 + random() / 2);
 }
 
-/** Milliseconds that the header `Retry-After` asks for, as seconds or as a date. 0 if it is absent or makes no sense. */
+/**
+ * Converts a `Retry-After` header (seconds or a date) to milliseconds from now. Returns 0 if it is absent or invalid.
+ */
 export function retryAfterMs(header: string | undefined, wallClockMs: number): number {
   if (header === undefined) return 0;
   const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - wallClockMs;

@@ -11,7 +11,7 @@ test("signatures match those of the Standard Webhooks reference library", () => 
   assert.equal(signature, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
 });
 
-test("the previous secret signs until the overlap ends", () => {
+test("after a webhook's secret is rotated, the previous secret also signs deliveries until the overlap ends", () => {
   const added = { id: position(3), url: "https://shop.example/", at: 0, delivered: position(3) };
   const rotated = { ...added, rotation: { current: position(9), previous: position(3), overlapEndsAt: 500 } };
   assert.deepEqual(
@@ -20,7 +20,7 @@ test("the previous secret signs until the overlap ends", () => {
   );
 });
 
-test("each webhook has a secret of its own, with a length that the specification allows", () => {
+test("each webhook gets a different 32-byte secret, in the format of Standard Webhooks", () => {
   const keys = new IdempotencyKeys("ab".repeat(32));
   const [first, second] = [webhookSecret(keys, position(3)), webhookSecret(keys, position(4))];
   assert.notEqual(first, second);

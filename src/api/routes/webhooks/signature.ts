@@ -8,13 +8,19 @@ import { currentSecret, type WebhookRow } from "../../../features/webhooks/table
 import type { Position } from "../../../lib/units.ts";
 import type { IdempotencyKeys } from "../../http/writes/idempotency-keys.ts";
 
-/** One entry of the header `webhook-signature`. `secret`: `whsec_` and base64. `timestamp`: Unix seconds. */
+/**
+ * Computes one signature for the `webhook-signature` header. `secret` is `whsec_` plus base64; `timestamp` is in Unix
+ * seconds.
+ */
 export function sign(secret: string, id: string, timestamp: number, body: string): string {
   const key = Buffer.from(secret.replace(/^whsec_/, ""), "base64");
   return `v1,${createHmac("sha256", key).update(`${id}.${timestamp}.${body}`).digest("base64")}`;
 }
 
-/** The secrets that sign a delivery at this time (Unix milliseconds), by their positions. The current one comes first. */
+/**
+ * Returns the secrets that must sign a delivery at time `at` (Unix milliseconds), the current one first. Each secret is
+ * identified by the position of the command that created it.
+ */
 export function signingSecrets(webhook: WebhookRow, at: number): readonly Position[] {
   const { rotation } = webhook;
   const overlaps = rotation !== undefined && at < rotation.overlapEndsAt;

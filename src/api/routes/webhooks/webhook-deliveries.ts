@@ -1,4 +1,4 @@
-/** Loads and starts the deliveries when the market has webhooks. Most markets have none. */
+/** Loads the webhook delivery code on demand, and starts it once the market has a webhook. Most markets have none. */
 import type { FeatureSample } from "../../http/feature-api.ts";
 import type { Deliveries, DeliveriesHost } from "./deliveries.ts";
 

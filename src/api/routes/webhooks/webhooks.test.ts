@@ -1,4 +1,7 @@
-/** Webhooks through the API of a front-end, to a receiver on loopback: the program in docs/webhooks.md. */
+/**
+ * Tests webhooks end to end: through a front-end's API, to receivers on loopback, including the example in
+ * docs/webhooks.md.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
@@ -42,10 +45,10 @@ async function changeIds(world: World, after: number): Promise<readonly string[]
   return ((await response.json()) as { data: readonly { id: string }[] }).data.map(({ id }) => id);
 }
 
-test("a receiver that was down gets every change once and in order", async (t) => {
+test("a webhook's receiver that was down gets every change once and in order when it comes back", async (t) => {
   const world = await worldFor(t, { allowsPrivateWebhooks: true });
   await world.post("/orders", fish);
-  // Nothing listens there yet.
+  // Choose a port on which nothing listens yet, so that the first deliveries fail.
   const port = await choosePort();
   const { id, secret = "" } = await add(world, `http://127.0.0.1:${port}/`);
   for (let i = 0; i < 150; i++) await world.post("/orders", fish);
@@ -61,13 +64,13 @@ test("a receiver that was down gets every change once and in order", async (t) =
   assert.deepEqual(receiver.lines, expected);
   await until("the report of it", () => world.market.webhooks[0]?.failure === undefined);
   assert.ok(world.events.some(({ kind }) => kind === "webhook-recovered"));
-  // The receiver survives a request that is aborted.
+  // Check that the example receiver survives a request that is aborted halfway.
   const aborted = connect(port, "127.0.0.1");
   aborted.write("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\n{", () => aborted.destroy());
   await once(aborted, "close");
   await world.post("/orders", fish);
   await until("the next change", () => receiver.lines.length > expected.length);
-  // Stopping reports what was delivered, and lets another front-end continue.
+  // A front-end that stops reports its progress and releases the webhook, so that another front-end can continue.
   await world.frontend.stop();
   const [row] = world.market.webhooks;
   assert.ok((row?.delivered ?? 0) >= Number.parseInt(expected.at(-1) ?? "", 10));
@@ -80,11 +83,11 @@ async function rotate(world: World, id: number, body = {}, headers = {}): Promis
   return answer.body.data as unknown as Webhook;
 }
 
-test("running deliveries are signed with both secrets during an overlap, and otherwise with the new one", async (t) => {
+test("after a webhook's secret is rotated, deliveries are signed with both secrets during the overlap, and with only the new one if there is none", async (t) => {
   const world = await worldFor(t, { allowsPrivateWebhooks: true });
   world.market.wallClock = Date.now();
   const secrets: (string | undefined)[] = [];
-  /** Which of `secrets` made each signature of the latest delivery. */
+  /** For each signature of the latest delivery, the index in `secrets` of the secret that made it, joined by commas. */
   let signers = "";
   const server = createServer((request, response) => {
     void text(request).then((body) => {
@@ -120,7 +123,7 @@ test("running deliveries are signed with both secrets during an overlap, and oth
   await signedBy("2");
 });
 
-test("during an overlap, the documented receiver accepts deliveries with the previous secret", async (t) => {
+test("after a rotation, the example receiver that still has the old secret accepts deliveries during the overlap", async (t) => {
   const world = await worldFor(t, { allowsPrivateWebhooks: true });
   world.market.wallClock = Date.now();
   const port = await choosePort();
@@ -155,7 +158,7 @@ test("a receiver that answered 410 Gone gets nothing until its webhook is resume
   assert.deepEqual([ids.length, (await listed(world))[0]?.status], [2, "failed"]);
   assert.match(await (await fetch(`${world.url}/metrics`)).text(), /bazaar_webhooks_failed\S* 1/);
   assert.equal((await world.post(`/webhooks/${id}/resume`, {})).status, 200);
-  // The receiver is still gone. This time the operator resumes the webhook as soon as the market has recorded the failure.
+  // The receiver answers 410 once more. This time, resume the webhook as soon as the market has recorded the failure.
   await until(
     "the next failure",
     () => ids.length === 3 && world.market.webhooks[0]?.failure?.isFinal === true,
@@ -170,7 +173,7 @@ for (const [status, what] of [
   [500, "a repeated attempt"],
   [204, "a change that has waited"],
 ] as const) {
-  test(`${what} does not name a customer who was erased before it, even if a follower lags`, async (t) => {
+  test(`when ${what} is sent to a webhook, it omits a customer who was erased meanwhile, even if a follower lags`, async (t) => {
     const world = await worldFor(t, { allowsPrivateWebhooks: true, replicas: 2 });
     const bodies: string[] = [];
     let first: ServerResponse | undefined;
@@ -186,7 +189,7 @@ for (const [status, what] of [
     const [follower] = world.replicas;
     assert.ok(follower !== undefined);
     await add(world, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
-    // These orders are on one page of changes.
+    // Place the orders in one batch, so that the delivery reads all of them in one page, before the erasure.
     const order = { ...fish, customer: "erased-ada", reference: "erased-basket" };
     await world.post("/orders/batch", { orders: [order, order, { ...fish, customer: "bob" }] });
     await until("the first attempt", () => first !== undefined);
@@ -209,7 +212,7 @@ for (const [status, what] of [
   });
 }
 
-test("webhooks are added, listed and removed, and their secrets shown once", async (t) => {
+test("webhooks can be added, listed and removed, and only the reply that adds one shows its secret", async (t) => {
   const world = await worldFor(t, { token: "sesame" });
   const token = { authorization: "Bearer sesame" };
   assert.deepEqual(statusAndReason(await world.get("/webhooks")), [401, "unauthorized"]);
