@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { features } from "../src/app/features.ts";
 import { featureFolders, loadParts } from "./feature-parts.ts";
 
-test("each folder has the name of a listed feature, by which the simulator finds it", () => {
+test("every folder in lab/features is named after a feature in src/app/features.ts, so that the simulator can find it", () => {
   const names: readonly string[] = features.map(({ name }) => name);
   assert.deepEqual(
     [...featureFolders.keys()].filter((folder) => !names.includes(folder)),
@@ -11,7 +11,7 @@ test("each folder has the name of a listed feature, by which the simulator finds
   );
 });
 
-test("a feature may omit a lab file, but a file without the expected export is an error", async () => {
+test("loadParts skips features that lack the requested file, and throws if a file lacks the export named after it", async () => {
   assert.deepEqual(await loadParts("absent.ts"), []);
   await assert.rejects(
     loadParts("random-holds.test-support.ts"),

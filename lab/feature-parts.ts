@@ -1,13 +1,14 @@
 /**
- * Finds what features add to the lab. A feature's folder may have any of these parts, and needs no entry in a list:
+ * Loads the files that features contribute to the lab. A feature's folder in lab/features may have any of these files.
+ * They are found by name, and need not be registered:
  *
- * - `model.ts`: what the checkers must know of it (lab/check/feature-models.ts)
+ * - `model.ts`: the feature's model for the history checkers (lab/check/feature-models.ts)
  * - `simulation.ts`: its simulated clients and invariants (lab/sim/market/simulated-feature.ts)
  * - `mutants.ts`: its deliberate bugs (lab/sim/mutant.ts)
  * - `generator.test-support.ts`: its random commands (commands.test-support.ts)
  *
- * This file does not import the list of features: the checkers share no code with the product, and mutants are loaded
- * before it.
+ * This file does not import src/app/features.ts, because the checkers must share no code with the product, and mutants
+ * must be loaded before the product's code.
  */
 import { existsSync, readdirSync } from "node:fs";
 import { basename } from "node:path";
@@ -24,14 +25,17 @@ function foldersIn(parent: string): readonly string[] {
 }
 
 /**
- * The folders of lab/features, keyed by the names in src/app/features.ts. Where a folder of src/features describes
- * several of these, the others have subfolders here, such as orders/returns.
+ * Maps each feature's name in src/app/features.ts to its folder in lab/features. If one folder of src/features defines
+ * several features, the additional ones have subfolders here, such as orders/returns.
  */
 export const featureFolders: ReadonlyMap<string, string> = new Map(
   foldersIn("").map((folder) => [folder === "waiting-room/" ? "sales" : basename(folder), folder]),
 );
 
-/** Loads `file` of each feature that has it, in their order. `model.ts` must export `model`, and so on. */
+/**
+ * Imports `file` from each feature's folder that has it, in the sequence of `features`, and returns the export named
+ * after the file: `model` from `model.ts`, and so on.
+ */
 export async function loadParts<Part>(
   file: string,
   features: readonly string[] = [...featureFolders.keys()].sort(),

@@ -1,6 +1,6 @@
 /**
- * Checks each answer on its own, whatever happened before: it must respect the limits, and a refusal must have a valid
- * reason.
+ * Checks one recorded answer without looking at the rest of the history. An accepted trade must respect its price and
+ * quantity limits, and a refusal must have a valid reason.
  */
 import {
   insufficientStock,
@@ -20,7 +20,7 @@ export function checkAnswer(operation: Operation, rules: MarketRules, findings: 
   else if (operation.status === 409 && isWrite(operation)) checkRefusal(operation, rules, findings);
 }
 
-/** Units that the refused item would have gained; negative if it would have lost them. */
+/** The change in the item's stock that a refused request would have caused: negative if it would have removed units. */
 export function refusedUnits(operation: Operation): number {
   const [share] = sharesOf(operation);
   return share === undefined ? 0 : unitsOf(operation, share);
@@ -38,7 +38,7 @@ export function isRefusedForItsSize(operation: Operation, { maxPerOrder }: Marke
   );
 }
 
-/** Whether a price violates a line's limit. */
+/** Whether `priceMinor` is above a buyer's maximum price, or below a seller's minimum price, for this order line. */
 function violatesPriceLimit(
   side: Operation["side"],
   priceMinor: number,
@@ -61,7 +61,7 @@ function checkTrade(operation: Operation, { maxPerOrder }: MarketRules, findings
     }
     const other = prices.get(item) ?? priceMinor;
     prices.set(item, other);
-    // A hold whose lines were changed may have an item at two prices, and so may its order.
+    // A hold whose lines were edited may list one item at two prices, and so may the order that confirms that hold.
     if (other === priceMinor || (op !== "order" && op !== "hold")) continue;
     findings.add("value", `${which} has two prices of ${item}: ${other} and ${priceMinor}`, [operation]);
   }

@@ -1,6 +1,6 @@
 /**
- * A brute-force linearizability checker: it tries every order of one item's operations, without any optimization. It
- * verifies the real checker on histories of a few operations.
+ * A brute-force linearizability checker: it tries every permutation of one item's operations, without any optimization.
+ * Tests compare the real checker with it on histories of a few operations.
  */
 import type { HistoryHeader, Operation } from "./history.ts";
 
@@ -13,7 +13,7 @@ interface State {
   readonly numbers: readonly number[];
 }
 
-/** Whether some ordering of the operations explains a history of one item. Each key must be used only once. */
+/** Whether a history of one item is linearizable. No idempotency key may occur twice in the history. */
 export function isLinearizableByBruteForce(header: HistoryHeader, operations: readonly Operation[]): boolean {
   const [initial] = header.initial ?? [];
   const told = operations.filter(({ status, op }) => status !== null && (status < 500 || op !== "order"));
@@ -119,7 +119,10 @@ function stepInexact(state: State, operation: Operation): State | undefined {
   }
 }
 
-/** Orders take effect in the order of their numbers; an order without a number has an unknown outcome. */
+/**
+ * Records a placed order's number in the state, or returns `undefined` if the number is not higher than the previous
+ * one. An order with an unknown outcome has no number, and leaves the state unchanged.
+ */
 function withOrderNumber(state: State, number: number | undefined): State | undefined {
   if (number === undefined) return state;
   if (number <= state.lastNumber) return undefined;

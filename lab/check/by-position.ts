@@ -1,7 +1,8 @@
 /**
- * The fast checker. Every answer of the service contains the position at which it was decided, so no search is
- * needed: the positions imply an order of all operations. The checker verifies that this order agrees with real time
- * and with a model of a market. Its cost is that of a few sorts, some seconds for a million operations.
+ * The position-based history checker, which is the faster of the two. Every answer of the service contains the log
+ * position at which it was decided. The positions imply a sequence of all operations, so no search is needed. The
+ * checker verifies that this sequence agrees with real time and with a model of a market. It costs a few sorts: some
+ * seconds for a million operations.
  *
  * It is sound: a history that a correct service can produce is never rejected. It is not complete: for orders with
  * unknown outcome only necessary conditions are checked.

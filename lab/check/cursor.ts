@@ -1,4 +1,4 @@
-/** Walks once through a sorted list, in steps. */
+/** A forward-only cursor that consumes a sorted list a few elements at a time. */
 export class Cursor<T> {
   readonly #list: readonly T[];
   #next = 0;

@@ -1,6 +1,6 @@
 /**
- * Explains a contradiction that the linearizability checker found: the longest valid sequence of operations, the
- * resulting state, and the operations that cannot follow; with a diagram in time.
+ * Formats a linearizability violation for people: the longest valid sequence of operations, the resulting state, the
+ * operations that cannot follow, and a timeline diagram.
  */
 import type { Recording } from "./history.ts";
 import type { ItemState } from "./item-model.ts";

@@ -1,18 +1,21 @@
-/** What a feature's `model.ts` adds to both checkers. Like them, it imports nothing of the product but src/lib. */
+/**
+ * What a feature's `model.ts` infers from a history, for use by both the position-based and the linearizability
+ * checker. Like the checkers, a model imports nothing from src/ except src/lib.
+ */
 import type { Recording } from "./history.ts";
 import type { Contradiction, Requests, Write } from "./requests.ts";
 import type { SequentialObject } from "./sequential-object.ts";
 
 export interface Inferences {
   /**
-   * Writes that the market may have made without a request, such as expiries. `start` is the earliest possible time.
-   * `end` and the position of `operation` come from an answer that shows the write, and are infinite or absent without
-   * such an answer.
+   * Writes that the market may have made without a request, such as expiries of holds. A write's `start` is its
+   * earliest possible time. Its `end` and its operation's position come from an answer that reveals the write. Without
+   * such an answer, `end` is infinite and the position is absent.
    */
   readonly unrequested: readonly Write[];
   /** Answers that contradict each other, whatever the order of events. */
   readonly contradictions: readonly Contradiction[];
-  /** Parts of the market that the feature models as a whole. */
+  /** Groups of items that must be checked together, each with a sequential model of the whole group. */
   readonly objects: readonly SequentialObject[];
 }
 

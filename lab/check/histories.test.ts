@@ -1,7 +1,7 @@
 /**
- * Handwritten histories in files (test/histories). Each bad one is rejected by exactly the rules that its header
- * names, including "linearizable" if the search must reject it too. Each good one is accepted by both checkers,
- * however unusual it looks.
+ * Runs both history checkers on the handwritten histories in test/histories. Each bad history must be rejected by
+ * exactly the checker rules that its header lists; "linearizable" is listed if the linearizability search must reject
+ * it too. Both checkers must accept each good history, however unusual it looks.
  */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
@@ -31,7 +31,7 @@ function kept(kind: "bad" | "good"): Kept[] {
       .trimEnd()
       .split("\n");
     const [first = "", ...rest] = lines;
-    // Unknown header fields are ignored, so the header also describes the file.
+    // The parser ignores unknown header fields, so the header can also carry a description and the expected verdict.
     const { about, rejectedBy = [] } = JSON.parse(first) as { about: string; rejectedBy?: string[] };
     const header = parseLine(first);
     assert(header.kind === "header", `${file} has no header`);
@@ -70,7 +70,7 @@ for (const { name, about, history } of good) {
   });
 }
 
-test("there are at least fifty illegal and fifty legal histories, and every rule is violated by one", () => {
+test("the fixtures include at least fifty illegal and fifty legal histories, and every checker rule rejects at least one", () => {
   assert(bad.length >= 50 && good.length >= 50, `${bad.length} and ${good.length}`);
   const named = new Set(bad.flatMap((one) => one.rejectedBy));
   assert.deepEqual([...named].sort(), Object.keys(rules).sort());
@@ -81,7 +81,7 @@ const verify = ({ header, operations }: Recording) =>
     smallest: true,
   });
 
-test("each minimized history still violates its rule, and begins in a recorded state", () => {
+test("after an illegal history is minimized, it still violates the same checker rule, and starts from a stock that was recorded", () => {
   for (const { name, history, rejectedBy: broken } of bad) {
     for (const rule of broken as readonly Rule[]) {
       const small = minimizeViolation(history, { rule, message: "", operations: [] });
@@ -95,7 +95,7 @@ test("each minimized history still violates its rule, and begins in a recorded s
   }
 });
 
-test("the proof text of each minimized history states the facts from which its violation follows", async () => {
+test("the report on a minimized illegal history mentions every initial quantity, limit and refusal reason that the history contains", async () => {
   for (const { name, history } of bad) {
     const result = await verify(history);
     assert(result.kind === "illegal" && result.smallest !== undefined, name);

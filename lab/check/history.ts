@@ -6,58 +6,64 @@
  *     {"client":3,"op":"order","start":1200,"end":5300,"item":"FishCo","side":"buy","quantity":2,"key":"9f…",
  *      "status":200,"position":123,"number":45,"value":{"priceMinor":1799}}
  *
- *   client    an integer; one client's operations need not be sequential
- *   op        "order" places an order; "read" looks one item up; "query" asks for an order by number; "list" lists items;
- *             "cancel" cancels an order; "return" brings units of an order back; "change" reprices an item, or adjusts its stock, or adds it to the market; "hold"
- *             reserves units for a buyer; "extend-hold", "confirm-hold" (which orders them) and "release-hold" change a hold;
- *             "query-hold" asks for one; "change-linked" and "read-linked" are described by "linked" alone
- *   start     integer nanoseconds of one monotonic clock, taken before the request was first sent
- *   end       the same clock, taken after the answer was received; null if none was (also: the outcome is unknown)
- *   status    the HTTP status of the final answer, null if there was none. An order, cancellation or change (also of a hold)
- *             with null or 5xx may or may not have happened, at any time after its start
- *   position  `Bazaar-Position`: an order's, cancellation's or change's own; for a read the item's last change; for a query
- *             the order's own, or that of its cancellation if it shows one; for a query of a hold that of the state which it
- *             shows. Needed where status is 200, but not of a query, nor of a list without rows; null or absent elsewhere if
- *             there was none
- *   item      the item's name in its canonical spelling; of all but a list, and a query that did not find
- *   side, quantity   of an order, of a query that found, and of the order that a cancellation means; of a return the quantity
- *             that comes back, which is less than was bought and not returned or cancelled yet
- *   lines     [{"item","quantity","priceMinor","limitMinor"},…], in place of "item" and "quantity" where an order has several
- *             lines or limits: "priceMinor" is the price in the answer, "limitMinor" the most that a buyer pays, or the least
- *             that a seller takes. If it was refused because of one item, "item" names that one
- *   delta     of a change: the units that come in, or go if it is negative. An item that is added begins in `initial` with
- *             nothing, and comes into being with its first units and its price
- *   priceMinor   of a change: the new price
- *   key       the Idempotency-Key of an order, cancellation or change. Lines with the same key are the same request, asked
- *             again; a history with a retry must also have the first request, even if that got no answer
- *   number    the order's number: of an order with status 200, of every query and every cancellation (the one asked for)
- *   cancelled whether a query showed the order as cancelled; absent: it did not say
- *   value     of a read or a change: {"quantity","volume","priceMinor"}, of a change as the item is then; of an order, hold or
- *             query: {"priceMinor"}, per unit; of a refusal for a quantity: {"quantity"}, what was available; of one for a
- *             price: {"priceMinor"}, the price. Each field is optional
- *   hold      the id of a hold: of everything about one, except for a "hold" that was not made. The item and quantity, or the
- *             lines, are those of the hold, also where it is changed or asked for
- *   expiresIn of a "hold" and an "extend-hold": for how many seconds, at least, the units are held from then on
- *   state     of a "query-hold" that found it: "active", "confirmed", "released" or "expired"
- *   reason    of a refusal
- *   rows      of a list: what it shows, [{"item","quantity","volume","priceMinor"},…], with the list's "position", that
- *             of the state which it shows. A list without them is only counted
- *   linked    of an operation on items that use others, share limits or have locations: see linked-history.ts
+ *   client      an integer that identifies the client. One client's operations may overlap
+ *   op          the kind of operation:
+ *                 "order" places an order, "query" asks for an order by its number, "cancel" cancels an order, and
+ *                 "return" gives back units of an order;
+ *                 "read" looks up one item, "list" lists items, and "change" reprices an item, adjusts its stock, or
+ *                 adds it to the market;
+ *                 "hold" reserves units for a buyer, "query-hold" asks for a hold, and "extend-hold", "release-hold"
+ *                 and "confirm-hold" (which orders the units) change one;
+ *                 "change-linked" and "read-linked" are described entirely by the field "linked"
+ *   start       integer nanoseconds on one monotonic clock, taken before the request was first sent
+ *   end         the time on the same clock after the answer arrived; null without an answer (the outcome is unknown)
+ *   status      the HTTP status of the final answer; null without an answer. An order, cancellation or change (also of
+ *               a hold) with null or 5xx may or may not have taken effect, at any time after its start
+ *   position    the answer's `Bazaar-Position`. For an order, cancellation or change, this is its own position; for a
+ *               read, that of the item's last change; for a query, that of the order, or of its cancellation if the
+ *               answer shows one; for a "query-hold", that of the state shown. Required with status 200, except in
+ *               queries and in lists without rows. Null or absent if the answer had none
+ *   item        the item's name in its canonical spelling. Absent in a list, and in a query that found no order
+ *   side, quantity   the side and units of the order that is placed, found by a query, or cancelled. In a return,
+ *               "quantity" is the units given back: fewer than were bought and not yet returned or cancelled
+ *   lines       [{"item","quantity","priceMinor","limitMinor"},…], in place of "item" and "quantity" if an order has
+ *               several lines or price limits. "priceMinor" is the price in the answer. "limitMinor" is the most that a
+ *               buyer pays, or the least that a seller accepts. If one item caused a refusal, "item" names it
+ *   delta       in a change: the units added to the stock, negative if removed. An item that is added to the market
+ *               appears in `initial` with no stock, and is created by a change with its first units and its price
+ *   priceMinor  in a change: the new price
+ *   key         the Idempotency-Key of an order, cancellation or change. Lines with the same key are retries of one
+ *               request. A history with a retry must also contain the first attempt, even if that got no answer
+ *   number      the order number: assigned to an order with status 200, or asked for by a query or a cancellation
+ *   cancelled   whether a query showed the order as cancelled; absent if the answer did not say
+ *   value       what the answer reported; each field is optional. A read or a change has {"quantity","volume",
+ *               "priceMinor"}, a change with the values after it. An order, hold or query has {"priceMinor"}, per unit.
+ *               A refusal because of a quantity has {"quantity"}, the units available. A refusal because of a price has
+ *               {"priceMinor"}, the item's price
+ *   hold        the hold's id, in every operation on a hold except a "hold" that did not succeed. These operations all
+ *               repeat the hold's item and quantity, or its lines
+ *   expiresIn   in a "hold" or an "extend-hold": the minimum number of seconds for which the units are held from then on
+ *   state       in a "query-hold" that found the hold: "active", "confirmed", "released" or "expired"
+ *   reason      the reason of a refusal
+ *   rows        in a list: the items shown, [{"item","quantity","volume","priceMinor"},…]. The list's "position" is that
+ *               of the state shown. A list without rows is counted, but not checked
+ *   linked      in an operation on bundles, or on items that share purchase limits or have locations: see
+ *               linked-history.ts
  *
  * The first line may be a header, `{"complete":false}` or
  *
  *     {"complete":true,"initial":[{"item":"FishCo","quantity":100,"volume":0,"priceMinor":1799}]}
  *
- * *Complete* claims that nothing else changed the listed items since they were as `initial` says: no other client, no
- * restock by itself. Then values are checked exactly. An *open* history makes no such claim, and only what holds
- * regardless of other clients is checked. Other fields of a header are for people.
+ * A *complete* history asserts that the listed items began as `initial` says, and that only the recorded operations
+ * changed them: no other client, and no automatic restock. Then values are checked exactly. In an *open* history, only
+ * the properties that hold regardless of other clients are checked. Unknown header fields are ignored.
  *
- * `"rules":{"maxQuantity":1000,"maxPerOrder":8,"cancellationsNeedRoom":true}` in the header says what the market
- * refuses, with the fields of `MarketRules`. An omitted rule is not checked. `"restock"` among them allows for restocks
- * (restocks.ts).
+ * `"rules":{"maxQuantity":1000,"maxPerOrder":8,"cancellationsNeedRoom":true}` in the header gives the market's limits,
+ * with the fields of `MarketRules`. An omitted limit is not checked. A `"restock"` field in "rules" describes automatic
+ * restocks (restocks.ts).
  *
- * A header with `"positions":false` says that the service has none (lab/course). Then no operation needs one, and only the
- * search for a linearization runs.
+ * A header with `"positions":false` says that the service reports no log positions (lab/course). Then no operation needs
+ * one, and only the linearizability search runs.
  */
 import type { LinkedCall, LinkedInitialState } from "./linked-history.ts";
 
@@ -117,7 +123,7 @@ export interface OrderedLine {
   readonly limitMinor?: number;
 }
 
-/** The values of an item that an answer reports. */
+/** An item's quantity, traded volume and price, as far as an answer reports them. */
 export interface ItemValue {
   readonly quantity?: number | undefined;
   readonly volume?: number | undefined;
@@ -135,9 +141,9 @@ export interface InitialItem {
   readonly priceMinor?: number;
 }
 
-/** Limits that the market enforces, besides its stock. A missing field is not checked. */
+/** Quantity limits that the market enforces in addition to its stock. The checkers skip a limit that is omitted. */
 export interface MarketRules {
-  /** The most units of an item that sales and changes may bring into the stock. */
+  /** The maximum stock of an item. Sell orders and stock adjustments must not raise the stock above it. */
   readonly maxQuantity?: number;
   /** The most units of an item that one order may trade, over all its lines. */
   readonly maxPerOrder?: number;
@@ -156,7 +162,7 @@ export interface HistoryHeader {
   readonly linked?: LinkedInitialState;
 }
 
-/** What a client recorded, with what the header claims. */
+/** A recorded history: its header, which describes the initial state and the limits, and the clients' operations. */
 export interface Recording {
   readonly header: HistoryHeader;
   readonly operations: readonly Operation[];
@@ -186,7 +192,7 @@ const writeKinds: ReadonlySet<OperationKind> = new Set<OperationKind>([
   "change-linked",
 ]);
 
-/** Whether the operation changes something; then its key identifies it. */
+/** Whether the operation is a write. Writes with the same idempotency key are retries of one request. */
 export const isWrite = ({ op }: Operation): boolean => writeKinds.has(op);
 
 /** Whether the operation creates an order if it succeeds. */
@@ -204,7 +210,7 @@ export function differ<T>(a: T | null | undefined, b: T | null | undefined): boo
   return a !== undefined && a !== null && b !== undefined && b !== null && a !== b;
 }
 
-/** What an operation says about one item: the units of all its lines together, and the price or limit that it reported. */
+/** The part of an operation that concerns one item: the summed units of that item's lines, and the reported price. */
 export interface ItemShare {
   readonly item: string;
   readonly quantity: number | undefined;
@@ -212,8 +218,8 @@ export interface ItemShare {
 }
 
 /**
- * The items of an operation, without the rows of a list. A refusal that names an item says nothing about the other
- * items of its lines.
+ * Splits an operation into one `ItemShare` per item, ignoring the rows of a list. If a refusal names an item, only that
+ * item is returned, because the refusal says nothing about the others.
  */
 export function sharesOf({ item, quantity, lines, value, reason }: Operation): readonly ItemShare[] {
   if (lines === undefined)
@@ -221,7 +227,7 @@ export function sharesOf({ item, quantity, lines, value, reason }: Operation): r
   const shares = new Map<string, ItemShare>();
   for (const line of lines) {
     if (item !== undefined && item !== line.item) continue;
-    // The price of an order does not explain why its cancellation was refused.
+    // If a cancellation was refused, the prices in its lines are those of the original order, so they are ignored.
     const priceMinor = (reason === undefined ? line.priceMinor : undefined) ?? value?.priceMinor;
     const known = shares.get(line.item) ?? { item: line.item, quantity: 0, priceMinor };
     shares.set(line.item, { ...known, quantity: (known.quantity ?? 0) + line.quantity });
@@ -257,8 +263,8 @@ export function existingUnitsOf(operation: Operation, share: ItemShare): number 
 }
 
 /**
- * Splits a list into one operation per row, to be checked like a read at the list's position. Other operations are not
- * split.
+ * Splits a "list" operation into one operation per row, each to be checked like a read at the list's position. Returns
+ * an empty array for operations without rows.
  */
 export function splitListRows({ rows, ...list }: Operation): readonly Operation[] {
   return (rows ?? []).map(({ item, ...value }) => ({ ...list, item, value }));

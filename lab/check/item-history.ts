@@ -1,4 +1,7 @@
-/** Splits a history by item, for the value rules: everything that happened to each item, by position. */
+/**
+ * Groups a history's writes and observations by item, sorted by log position, so that each item's quantity, volume and
+ * price can be checked.
+ */
 import {
   type InitialItem,
   type ItemShare,
@@ -23,21 +26,27 @@ export interface Effect {
   readonly position: number;
 }
 
-/** Everything about one item; all lists are sorted by position. */
+/** The writes and observations of one item. All lists are sorted by log position. */
 export interface ItemHistory {
   readonly name: string;
   readonly initial: InitialItem | undefined;
   readonly effects: Effect[];
   /** Effects of writes with unknown outcome. */
   readonly unknown: Effect[];
-  /** Reads, rows of lists and changes that show the item; in a complete history also refusals because of it. */
+  /**
+   * Operations that observed the item: reads, rows of lists, and changes. In a complete history, also refusals that
+   * were caused by the item's stock or price.
+   */
   readonly shown: Operation[];
 }
 
 /** The refusal reasons that reveal something about an item's stock or price. */
 const itemRefusalReasons: readonly unknown[] = [insufficientStock, quantityExceeded, priceChanged];
 
-/** Orders change the volume; cancellations and changes of items do not. An order may be known only from a query. */
+/**
+ * Whether the effect is an order, and so adds to the item's traded volume. A query counts too, because it may be the
+ * only evidence of an order. Cancellations and item changes do not count.
+ */
 export const isTrade = ({ operation }: Effect): boolean => placesOrder(operation) || operation.op === "query";
 
 export function itemHistories(

@@ -1,10 +1,10 @@
 /**
- * A sequential model of one item: the effect of each operation, and whether its answer is possible in a given state.
- * It belongs to the linearizability checker and shares no code with the service.
+ * A sequential model of one item: the effect of each operation, and whether its answer is possible in a given state. It
+ * belongs to the linearizability checker and shares no code with the service.
  *
- * Either the initial state is known and only recorded operations change it, or other clients order, restock and
- * change prices too. Then any quantity and price may be observed at any time, but a volume never falls, and rises
- * with every placed order.
+ * The model has two modes. In the exact mode, the initial state is known and only recorded operations change it.
+ * Otherwise, unrecorded clients may also order, restock and change prices. Then any quantity and price may be observed
+ * at any time, but the traded volume never falls, and rises with every placed order.
  */
 import { unreachable } from "../../src/lib/assert.ts";
 import { differ, type ItemValue } from "./history.ts";
@@ -18,29 +18,29 @@ export interface ItemState {
   readonly volume: number;
   /** `undefined` until a price is known. */
   readonly price: number | undefined;
-  /** How many of the placed orders have taken effect, and the number of the last one. */
+  /** `placed` counts the acknowledged orders that have taken effect so far. `lastNumber` is the latest one's number. */
   readonly placed: number;
   readonly lastNumber: number;
   /** How many orders with unknown outcome have taken effect, for each shape (a group of interchangeable orders). */
   readonly used: readonly number[];
 }
 
-/** A change of the stock that must not bring it, with the units in holds, above `quantityMax`. */
+/** A change of an item's stock. If it adds units, the stock plus the units in holds must not exceed `quantityMax`. */
 interface StockChange {
   /** The units added to the stock, negative if units are removed. */
   readonly units: number;
   /** Units that enter holds; negative if they leave them. */
   readonly held?: number | undefined;
   readonly quantityMax?: number | undefined;
-  /** What the answer showed of the item afterwards. */
+  /** The item's values after the change, as the answer reported them. */
   readonly value: ItemValue;
 }
 
-/** The effect or observation of an operation. */
+/** What an operation does to one item, or observes about it. */
 export type ItemAction =
-  /** An order. Orders take effect in the order of their numbers. */
+  /** A placed order. Orders take effect in ascending sequence of their numbers. */
   | (StockChange & { readonly kind: "placed"; readonly number: number; readonly traded: number })
-  /** A cancellation or change, which does not count as a trade. A cancellation comes `after` the order of that number. */
+  /** A write that is not a trade. For a cancellation, `after` is the number of the order, which must come first. */
   | (StockChange & {
       readonly kind: "amended";
       readonly after?: number | undefined;
@@ -48,7 +48,7 @@ export type ItemAction =
     })
   /** A hold expires, and its units come back. */
   | { readonly kind: "expired"; readonly units: number }
-  /** `tradesOnly`: only orders change this item, so that every change of its quantity also shows in its volume. */
+  /** An exact observation. With `tradesOnly`, only orders change the item, so its volume reflects every stock change. */
   | { readonly kind: "shown"; readonly value: ItemValue; readonly tradesOnly: boolean }
   /** An observation of an item that unrecorded clients may change. */
   | { readonly kind: "reached"; readonly volume: number }
@@ -59,16 +59,16 @@ export type ItemAction =
       readonly available: number | undefined;
       readonly quantityMax?: number;
     }
-  /** A query that found the order, or did not. */
+  /** A query for an order by its number. `isFound` says whether the order existed. */
   | { readonly kind: "query"; readonly number: number; readonly isFound: boolean }
-  /** At least `count` orders of this shape with unknown outcome have taken effect. */
+  /** At least `count` of the interchangeable orders with unknown outcome in group `shape` have taken effect. */
   | { readonly kind: "found-unknown"; readonly shape: number; readonly count: number }
   /** No correct market can give this answer. */
   | { readonly kind: "impossible" };
 
 /**
- * The state after an act, or `undefined` if the act is impossible in this state. Returns the same object if nothing
- * changes.
+ * Returns the item's state after the action, or `undefined` if the action is impossible in this state. Returns the same
+ * object if nothing changes.
  */
 export function step(state: ItemState, act: ItemAction): ItemState | undefined {
   switch (act.kind) {
@@ -114,7 +114,10 @@ function applyStockChange(
   return applyObservation({ ...state, quantity, held }, value);
 }
 
-/** The state, if it agrees with what was observed. The first observed price holds until the price is changed. */
+/**
+ * Returns the state if it matches the observed values, otherwise `undefined`. If no price is known yet, the observed
+ * price becomes the state's price.
+ */
 function applyObservation(
   state: ItemState,
   { quantity, volume, priceMinor }: ItemValue,
@@ -124,7 +127,7 @@ function applyObservation(
   return state.price !== undefined || priceMinor === undefined ? state : { ...state, price: priceMinor };
 }
 
-/** Whether an act has become impossible in every later state. */
+/** Whether the action is impossible in this state and in all later ones, so that the search can backtrack early. */
 export function isTooLate(state: ItemState, act: ItemAction): boolean {
   switch (act.kind) {
     case "placed":
@@ -136,8 +139,8 @@ export function isTooLate(state: ItemState, act: ItemAction): boolean {
     case "shown": {
       const { quantity = state.quantity, volume } = act.value;
       if (volume === undefined) return false;
-      // A trade changes both volume and quantity by its units, so the trades up to here must explain the change of the
-      // quantity.
+      // A trade changes the volume and the quantity by the same number of units. So if only trades change the item, the
+      // growth of the volume must account for the change of the quantity.
       const spare = volume - state.volume - (act.tradesOnly ? Math.abs(quantity - state.quantity) : 0);
       return spare < 0 || (act.tradesOnly && act.value.quantity !== undefined && spare % 2 !== 0);
     }

@@ -1,6 +1,7 @@
 /**
- * Splits a history by item, for the search. For each item it lists the operations that must take effect between their
- * start and end, and the orders with unknown outcome, which may take effect.
+ * Splits a history by item, as input for the linearizability search. For each item it lists the *tasks*, which are
+ * operations that must take effect between their start and end, and the orders with unknown outcome, which may or may
+ * not take effect.
  */
 import { isRefusedForItsSize, refusedUnits } from "./answers.ts";
 import {
@@ -25,17 +26,17 @@ import type { ItemTasks, Task } from "./search.ts";
 
 const impossibleAction: ItemAction = { kind: "impossible" };
 
-/** Collects the tasks of one item. */
+/** Collects the operations of one item that the linearizability search must put in sequence. */
 class Item {
   readonly name: string;
   /** The initial state. It is known if the history contains every change of the item, and then values are checked exactly. */
   readonly initial: InitialItem | undefined;
-  /** Whether only orders change the item. */
+  /** Whether the item is changed by orders alone, and by no cancellation, hold or adjustment. */
   readonly #tradesOnly: boolean;
   readonly #tasks: Omit<Task, "index">[] = [];
   /** Orders with unknown outcome, by the units that they add to the stock. */
   readonly #unknown = new Map<number, Operation[]>();
-  /** Orders that only queries report. */
+  /** Orders that a query found, although the history has no acknowledgement of them. */
   readonly #found: { readonly units: number; readonly query: Operation }[] = [];
 
   constructor(name: string, initial: InitialItem | undefined, tradesOnly: boolean) {
@@ -77,7 +78,8 @@ class Item {
     const shapes = [...(isExact ? this.#unknown : [])].map(([units, orders]) => {
       return { units, orders: orders.sort(byStart) };
     });
-    // An order that only a query reports is one of those with unknown outcome and the same units.
+    // An order that a query found, but that was never acknowledged, must be one of the orders with unknown outcome that
+    // trade the same units.
     for (const [units, found] of isExact ? Map.groupBy(this.#found, (one) => one.units) : []) {
       const shape = shapes.findIndex((one) => one.units === units);
       const queries = found.map(({ query }) => query).sort((a, b) => Number(a.number) - Number(b.number));
@@ -98,7 +100,7 @@ class Item {
   }
 }
 
-/** `expiries` are the expiries of holds, which take effect without a request. */
+/** Builds the search input for each item. `expiries` are the expiries of holds, which take effect without a request. */
 export function tasksByItem(
   { header, operations }: Recording,
   { writes, orders }: Requests,
@@ -171,7 +173,10 @@ export function tasksByItem(
 
 const isPlaced = (order: Operation | undefined): boolean => order !== undefined && placesOrder(order);
 
-/** What an order, cancellation or change did to an item. `isKnown`: whether the history contains the order. */
+/**
+ * Converts a successful write into the action that the item model applies. `isKnown` says whether the history contains
+ * the placing of the order that the write refers to.
+ */
 function actionOfSuccess(
   item: Item,
   operation: Operation,
@@ -183,7 +188,7 @@ function actionOfSuccess(
   const units = unitsOf(operation, share);
   const isExact = item.initial !== undefined;
   const { quantity = 0 } = share;
-  // A confirmed hold keeps its own price, whatever the current one is.
+  // A confirmed hold keeps the price at which it was made, so it says nothing about the item's current price.
   const told = isExact && op !== "confirm-hold" ? { priceMinor: share.priceMinor } : {};
   if (op === "confirm-hold")
     return { kind: "placed", number, units, held: -quantity, traded: quantity, value: told };
@@ -194,13 +199,13 @@ function actionOfSuccess(
   if (op === "change")
     return isExact ? { kind: "amended", units, quantityMax, newPrice, value } : item.shown(value);
   if (!isExact) return isKnown ? { kind: "query", number, isFound: true } : undefined;
-  // A cancellation returns its units regardless of the maximum, and reports the price of the order, not the current
-  // one.
+  // A cancellation returns its units even above the maximum stock, and reports the order's price, not the item's
+  // current price. So neither is checked.
   const shown = { quantity: value.quantity, volume: value.volume };
   return { kind: "amended", after: isKnown ? number : undefined, units, value: shown };
 }
 
-/** What a refusal says about the item that caused it. */
+/** Converts a refusal into an observation of the item that caused it, or `undefined` if it reveals nothing. */
 function actionOfRefusal(item: Item, operation: Operation, rules: MarketRules): ItemAction | undefined {
   const { op, reason, value } = operation;
   const available = value?.quantity;

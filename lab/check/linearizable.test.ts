@@ -1,4 +1,7 @@
-/** What the search checks, what it leaves to the position-based checker, its limit, and its explanations. */
+/**
+ * Tests of the linearizability search: what it checks, what it leaves to the position-based checker, its size limit,
+ * and how it explains violations.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { longTest } from "../../src/lib/depth.test-support.ts";
@@ -38,7 +41,7 @@ function read(item: string, start: number, end: number, quantity: number, volume
 const judge = (operations: readonly Operation[], header = complete) =>
   checkLinearizable({ header, operations });
 
-test("the search ignores log positions, even if they are all equal", () => {
+test("the linearizability search ignores log positions, so it accepts a valid history whose positions are all equal", () => {
   const verdict = judge([buy("A", 0, 1, 0), read("A", 2, 3, 9, 1), buy("A", 4, 5, 1), read("A", 6, 7, 8, 2)]);
   assert.equal(verdict.kind, "ok");
   assert.deepEqual(
@@ -63,12 +66,12 @@ test("each item is checked separately, so one violation does not hide another", 
   );
 });
 
-test("order numbers are checked as one counter shared by all items", () => {
+test("the checker rejects an order that gets a lower number than an earlier order of another item", () => {
   const verdict = judge([buy("A", 0, 1, 4), buy("B", 2, 3, 3)]);
   assert.match(verdict.contradictions[0]?.violation.message ?? "", /began after order 4 .* got the number 3/);
 });
 
-test("the search does not check atomicity across a list's rows, or contradictions that involve two items", () => {
+test("the linearizability search accepts a list whose rows for two items come from different moments, because it checks items separately", () => {
   const rows = [
     { item: "A", quantity: 9, volume: 1 },
     { item: "B", quantity: 10, volume: 0 },
@@ -77,7 +80,7 @@ test("the search does not check atomicity across a list's rows, or contradiction
   assert.equal(judge([buy("B", 0, 100, 0), buy("A", 0, 100, 1), mixed]).kind, "ok");
 });
 
-test("a search that reaches its limit is reported as undecided, never as ok", () => {
+test("a linearizability search that reaches its limit of explored states reports undecided, never ok", () => {
   const { header, operations } = generate(seededRandom(3), { operations: 300, unknown: 0.3, unrecorded: 0 });
   const history = { header, operations };
   assert.equal(checkLinearizable(history).kind, "ok");
@@ -89,7 +92,7 @@ test("a search that reaches its limit is reported as undecided, never as ok", ()
   }
 });
 
-test("a violation in one item is reported even if another item is undecided", () => {
+test("a violation in one item makes the history illegal even if the search for another item reaches its limit", () => {
   const { header, operations } = generate(seededRandom(3), { operations: 300, unknown: 0.3, unrecorded: 0 });
   const twice = [buy("Z", 0, 1, 90_000), { ...buy("Z", 2, 3, 90_001), key: "key-90000" }];
   const verdict = checkLinearizable(
@@ -99,7 +102,7 @@ test("a violation in one item is reported even if another item is undecided", ()
   assert.equal(verdict.kind, "illegal");
 });
 
-longTest("the cost of the search grows linearly with the length of a history", () => {
+longTest("the linearizability search's work grows linearly with the length of the history", () => {
   const items = Array.from({ length: 10 }, (_, i) => `Item${i}`);
   for (const [operations, unknown] of [
     [2_000, 0.01],
@@ -114,7 +117,7 @@ longTest("the cost of the search grows linearly with the length of a history", (
   }
 });
 
-test("a failed search reports the longest valid sequence, its states, and the operation that cannot follow", () => {
+test("a failed linearizability search reports the longest valid sequence, its states, and the operation that cannot follow", () => {
   const operations = [
     buy("A", 0, 1, 0),
     read("A", 2, 3, 9, 1),
@@ -147,7 +150,7 @@ test("a failed search reports the longest valid sequence, its states, and the op
   assert.match(picture, /^client 2 .*\|-*[A-E]-*\|/m);
 });
 
-test("an order with unknown outcome appears in the longest valid sequence only where another operation needs it", () => {
+test("when a search fails, its explanation places an order with unknown outcome just before the read that reveals it", () => {
   const lost: Operation = { ...buy("A", 0, 1, 0), end: null, status: null };
   const { number: _, ...unknown } = lost;
   const operations = [unknown, read("A", 2, 3, 10, 0), read("A", 4, 5, 9, 1), read("A", 6, 7, 8, 2)];

@@ -1,30 +1,36 @@
 /**
- * The linearizability checker. It searches for an order of the operations that agrees with real time, and in which a
- * market that executes one operation after another would give the recorded answers. It never uses `Bazaar-Position`,
- * only start and end times, requests and answers. So it also verifies the positions themselves, and systems without
- * positions.
+ * The linearizability checker. It searches for a sequence of the operations that agrees with real time, and in which a
+ * market that executes one operation after another would give the recorded answers. It uses only start and end times,
+ * requests and answers, never `Bazaar-Position`. So it is an independent check on the positions, and also works for
+ * systems that have none.
  *
  * Linearizability is local (Herlihy and Wing, 1990): a history is linearizable if the history of each object is. So
- * each item is searched separately (Horn and Kroening, "Faster linearizability checking via P-compositionality",
- * 2015). Linked items are searched together (object-search.ts).
+ * each item is searched separately (Horn and Kroening, "Faster linearizability checking via P-compositionality", 2015).
+ * Linked items are searched together (object-search.ts).
  *
- * Checked for each item: orders, cancellations and changes, carried out or refused because of its stock or price;
- * reads; each row of a list, as a read; queries for its orders, as far as they show whether the order had been
- * placed; holds and what becomes of them, where a hold may expire at any moment after its time. Requests with the same key have at most one effect, not before the first of them began, and equal answers.
- * Checked for all items together: the counter of order numbers. Checked for each order: whether it is cancelled.
- * Values are checked exactly if the header is complete and lists the item in `initial`, and no cancellation or change
- * of the item has an unknown outcome. For any other item the initial state is unknown and others may change it, so
- * only its volume is checked: it rises with the placed orders.
+ * Checked for each item:
+ * - orders, cancellations and changes, whether carried out or refused because of the item's stock or price;
+ * - reads, and each row of a list as a read;
+ * - queries for the item's orders, as far as they show whether the order had been placed;
+ * - holds and their outcomes. A hold may expire at any moment after its expiry time.
  *
- * An order without an answer, or with 5xx, takes effect at any time after its start, or never.
+ * Requests with the same idempotency key must have equal answers and at most one effect, not before the first of them
+ * began. The counter of order numbers is checked for all items together. For each order, it is checked whether it is
+ * cancelled. An order without an answer, or with 5xx, takes effect at any time after its start, or never.
  *
- * Not checked: that the rows of a list, or the lines of an order, belong to one moment; orders of events that only
- * two items together exclude (by-position.ts checks all of these with positions); that a cancellation and the stock
- * that it returns are one event; prices of items that are not exact, and their refusals for other reasons; whether
- * every number belongs to an order.
+ * An item's values are checked exactly if the header is complete and lists the item in `initial`, and no cancellation
+ * or change of the item has an unknown outcome. For any other item the initial state is unknown and other clients may
+ * change it, so only its volume is checked: it must rise with the placed orders.
  *
- * Sound and, within these limits, complete: "illegal" means that no valid order exists. A search that exceeds its
- * limit ends as "undecided", which is no verdict.
+ * Not checked:
+ * - that the rows of a list, or the lines of an order, belong to one moment, and sequences of events that are
+ *   impossible only for two items together (by-position.ts checks all of these with positions);
+ * - that a cancellation and the return of its stock are one event;
+ * - prices of items that are not checked exactly, and their refusals for other reasons;
+ * - whether every order number belongs to an order.
+ *
+ * The checker is sound and, within these limits, complete: "illegal" means that no valid sequence exists. A search that
+ * exceeds its size limit ends as "undecided".
  */
 import { Cursor } from "./cursor.ts";
 import { inferByFeatures } from "./feature-models.ts";
@@ -36,16 +42,16 @@ import { type Requests, readRequests } from "./requests.ts";
 import { type DeadEnd, type SearchResult, search } from "./search.ts";
 import type { Violation } from "./verdict.ts";
 
-/** Search limit for one item. Each configuration takes some hundred bytes. */
+/** The most configurations (search states) to explore for one item. Each takes a few hundred bytes of memory. */
 const configurationsMax = 1_000_000;
 
 /** One item's verdict. */
 export interface ItemVerdict {
   readonly item: string;
   readonly kind: SearchResult["kind"];
-  /** Whether values were checked exactly. */
+  /** Whether the item's quantity and price were checked too, and not only that its volume rises. */
   readonly exact: boolean;
-  /** Operations that the search had to order. */
+  /** The number of operations that the search had to put in sequence. */
   readonly operations: number;
   readonly configurations: number;
 }
@@ -110,7 +116,9 @@ export function checkLinearizable(
   };
 }
 
-/** An operation that proves that a value was at least, or at most, this high at a moment. */
+/**
+ * An operation's evidence that a rising value, such as the order counter, was at least (or at most) `value` at `time`.
+ */
 interface Bound {
   readonly time: number;
   readonly value: number;
@@ -118,9 +126,9 @@ interface Bound {
 }
 
 /**
- * Contradictions about a value that only rises: one operation saw a value, and another one that began strictly later
- * requires a lower one. The bounds in `atLeast` hold at the ends of their operations, and those in `atMost` at the
- * starts.
+ * Finds evidence that a value which may only rise has fallen: one operation saw a value, and another one that began
+ * strictly later requires a lower value. `atLeast` has lower bounds, which hold at the ends of their operations.
+ * `atMost` has upper bounds, which hold at the starts.
  */
 function findDecreases(atLeast: Bound[], atMost: Bound[]): { readonly seen: Bound; readonly later: Bound }[] {
   const found = [];
@@ -138,8 +146,9 @@ function findDecreases(atLeast: Bound[], atMost: Bound[]): { readonly seen: Boun
 type Finding = Omit<Violation, "rule">;
 
 /**
- * Order numbers come from one counter for all items. An order takes its value and increments it. A query that finds
- * number n proves that the counter was above n; a query that does not find it proves that it was at most n.
+ * Checks that order numbers behave like one counter for all items. Each order takes the counter's value and increments
+ * it. A query that finds number n proves that the counter was above n; a query that does not find it proves that it was
+ * at most n.
  */
 function orderNumberViolations({ operations }: Recording, { orders }: Requests): Finding[] {
   const atLeast: Bound[] = [];

@@ -1,10 +1,11 @@
 /**
- * The part of a history's format (history.ts) that is about *linked items*: items that use others, share a product's
- * limits, or are at several locations. One request may change any of them, so they are checked together, as one object.
+ * The part of the history format (history.ts) for *linked items*: bundles and their components, variants that share a
+ * product's purchase limits, and items with stock at several locations. One request may change any of them, so they are
+ * checked together, as one object.
  *
- * The header's "linked" has their initial state. It claims that only the recorded operations change them, that limits count
- * from the beginning, and that a product with limits keeps its variants. An operation's "linked" has the request, and the
- * answer if there was one.
+ * The header's "linked" field has their initial state. It asserts that only the recorded operations change them, that
+ * purchase limits count from the start of the recording, and that a product with limits keeps its variants. An
+ * operation's "linked" field has the request, and the answer if there was one.
  */
 import * as v from "valibot";
 
@@ -16,13 +17,16 @@ const list = <Schema extends v.GenericSchema>(schema: Schema) => v.pipe(v.array(
 
 /** Unit counts by location, without zeros. */
 const counts = v.record(text, integer);
-/** The units that an item takes from other items, keyed by the other item. */
+/** A bundle's components: how many units of each component item one unit of the bundle takes. */
 const uses = v.record(text, units);
 const limits = { maxPerOrder: integer, maxPerCustomer: integer };
 const location = { location: text, sells: v.boolean() };
 const requestedLines = list(v.object({ item: text, quantity: units }));
 
-/** `takes`: for each item whose stock the line takes, the location of every unit, in the order in which they were taken. */
+/**
+ * A line of a hold or an order. `takes` maps each item whose stock the line consumes to the location of every unit
+ * taken, in the sequence of taking.
+ */
 const line = v.object({
   item: text,
   quantity: units,
@@ -51,7 +55,7 @@ const request = v.variant("kind", [
   kind("confirm", { hold: text, version: optional(integer), totalMinor: optional(integer) }),
   kind("release", { hold: text }),
   kind("release-many", holdFilter),
-  /** The lines of a cancellation or a return are the units of the order that the customer still has. */
+  /** In a cancellation or a return, the lines list the ordered units that the customer still has. */
   kind("cancel", { customer: text, lines: list(line) }),
   kind("return", { customer: text, line, quantity: units, restock: v.boolean(), location: optional(text) }),
   kind("restock", { item: text, location: text, delta: v.pipe(v.number(), v.safeInteger()) }),
@@ -84,7 +88,10 @@ export type ShownItem = v.InferOutput<typeof shownItem>;
 
 const answer = v.partial(
   v.object({
-    /** The reason of a refusal, with the item or product that it names, what was available, and what others hold. */
+    /**
+     * Fields of a refusal: its reason, the item or product that caused it, the units available, and the units in other
+     * buyers' holds.
+     */
     reason: text,
     name: text,
     available: integer,
@@ -106,15 +113,18 @@ const call = v.object({ request, answer: optional(answer) });
 export type LinkedCall = v.InferOutput<typeof call>;
 
 const start = v.object({
-  /** The locations in the order of their creation, `default` first. */
+  /** The stock locations, oldest first. The first is always `default`. */
   locations: list(v.object(location)),
-  /** An item without `free` has no stock of its own. */
+  /** `free` is the available stock by location. An item without it is a bundle with no stock of its own. */
   items: list(v.object({ ...itemFacts, free: optional(counts) })),
   limits: v.record(text, v.object(limits)),
 });
 export type LinkedInitialState = v.InferOutput<typeof start>;
 
-/** What is wrong with the field "linked", if there is one. */
+/**
+ * Validates the "linked" field of a header or an operation. Returns an error message, or `undefined` if the field is
+ * valid or absent.
+ */
 export function linkedFault(of: "header" | "operation", linked: unknown): string | undefined {
   if (linked === undefined) return undefined;
   const [issue] = v.safeParse(of === "header" ? start : call, linked, { abortEarly: true }).issues ?? [];

@@ -20,7 +20,7 @@ test("a legal history is accepted, and its operations are counted", async () => 
   assert.match(formatVerdict(result), /^ok: 2 operations \(1 order,/);
 });
 
-test("a history without an answered order is inconclusive, unless it has a violation", async () => {
+test("a history in which no order was answered gets the verdict inconclusive, unless it contains a violation", async () => {
   const unanswered = (status: number | null): string => order.replace(/"status".*/, `"status":${status}}`);
   for (const lines of [
     [],
@@ -46,7 +46,7 @@ test("a history gets the same verdict after an editor has changed its white spac
   );
 });
 
-test("a violation is reported with its rule and a diagram of the operations by client", async () => {
+test("a violation is reported with the name of the broken checker rule and a timeline of each client's operations", async () => {
   const result = await verify(order, stale);
   assert(result.kind === "illegal");
   assert.equal(result.violations[0]?.rule, "real-time-read");
@@ -57,7 +57,7 @@ test("a violation is reported with its rule and a diagram of the operations by c
   assert.match(text, /^A \* order FishCo buy 2 → status 200, position 5, number 0/m);
 });
 
-test("a diagram's legend describes cancellations, item changes and query results", async () => {
+test("the legend under a violation's timeline describes cancellations, item changes and query results", async () => {
   const asked = `"item":"FishCo","side":"buy","quantity":2,"status":200,"number":0`;
   const cancel = `{"client":1,"op":"cancel","start":20,"end":30,${asked},"position":6}`;
   const change = `{"client":3,"op":"change","start":20,"end":30,"item":"FishCo","delta":-3,"priceMinor":900,"status":200,"position":7}`;
@@ -92,7 +92,7 @@ test("invalid lines are reported with their line number and reason, and no verdi
   assert.equal(verdictExitCode(result), 1);
 });
 
-test("the rows of a list are parsed, and checked at the list's position", async () => {
+test("the rows of a recorded item list are validated, and checked against the state at the list's log position", async () => {
   const list = `{"client":2,"op":"list","start":20,"end":30,"status":200,"position":5,"rows":[{"item":"FishCo","quantity":98,"volume":2,"priceMinor":1799}]}`;
   const result = await verify(header, order, list);
   assert(result.kind === "ok");
@@ -121,7 +121,7 @@ test("the rows of a list are parsed, and checked at the list's position", async 
   );
 });
 
-test("a wrong field about linked items is named by its path", async () => {
+test('an invalid value inside a history\'s "linked" field is reported with its full JSON path', async () => {
   const linked = {
     request: { kind: "transfer", from: "a", to: "b", lines: [{ item: "Hall", quantity: 0 }] },
   };
@@ -146,7 +146,7 @@ test("a null field in a history is treated as absent", async () => {
   assert.equal(result.unknown, 1);
 });
 
-test("a file that cannot be read is an error", async () => {
+test("verifyHistory rejects with ENOENT if the history file does not exist", async () => {
   await assert.rejects(verifyHistory("/nonexistent/history.jsonl"), { code: "ENOENT" });
 });
 
@@ -166,7 +166,7 @@ test("a history whose header declares no positions is checked only by the linear
   assert.equal(await judged({ ...header, positions: true }, order, read(6)), "unreadable");
 });
 
-test("a history that only the search rejects is reported as illegal, with its longest valid sequence", async () => {
+test("a history that passes the position-based checker but fails the linearizability search is illegal, and the report shows the longest valid sequence", async () => {
   const gone = read.replace(`"status":200,"position":5`, `"status":404`).replace(/,"value".*/, "}");
   const result = await verify(header, order, gone);
   assert(result.kind === "illegal");
@@ -179,7 +179,7 @@ test("a history that only the search rejects is reported as illegal, with its lo
   assert.match(formatVerdict(result), /order FishCo buy 2 .* +quantity 98, volume 2, 1 order\n/);
 });
 
-test("the minimized history of the first violation can be verified again, and is rejected too", async () => {
+test("the minimized history that is returned for the first violation is itself rejected when verified again", async () => {
   const others = [11, 12, 13].map((start) => read.replace(`"start":20`, `"start":${start}`));
   const source = Readable.from([[header, order, ...others, stale].join("\n")]);
   const result = await verifyHistory(source, { smallest: true });
@@ -190,7 +190,7 @@ test("the minimized history of the first violation can be verified again, and is
   assert.equal(again.kind, "illegal");
 });
 
-test("the text report begins with the minimized history, and has no other diagram", async () => {
+test("with minimizing on, the report draws a timeline only for the minimized first violation, and lists the others as text", async () => {
   const twice = [stale, stale.replace(`"client":2`, `"client":3`)];
   const result = await verifyHistory(Readable.from([[order, ...twice].join("\n")]), { smallest: true });
   const [, head, violation = "", others = ""] = formatVerdict(result).split("\n\n");
@@ -202,8 +202,8 @@ test("the text report begins with the minimized history, and has no other diagra
 });
 
 /**
- * Returns the proof's legend for one client of a service without positions. A negative step is a purchase, and any
- * other step a read.
+ * Verifies one client's history without log positions, and returns the operations that the minimized report lists, such
+ * as "buy 2". A negative step buys that many units; any other step is a read that shows that quantity.
  */
 async function proofOf(steps: readonly number[], rules?: object): Promise<readonly string[]> {
   const operations = steps.map((step, at) => ({
@@ -218,10 +218,10 @@ async function proofOf(steps: readonly number[], rules?: object): Promise<readon
   return Array.from(text.matchAll(/^. \* .*(buy \d+|quantity \d+|restock)/gm), ([, told = ""]) => told);
 }
 
-test("the proof of a wrong read includes the orders since the last correct read", async () => {
+test("the minimized history for a wrong read keeps the last correct read and the orders placed since then", async () => {
   const missed = ["quantity 99", "buy 2", "quantity 99"];
   assert.deepEqual(await proofOf([100, -1, 99, -2, 99, -3, 99]), missed);
-  // Another cache had shown the order already.
+  // The last read is stale, although the read before it (97) already reflected the order.
   assert.deepEqual(await proofOf([100, -1, 99, -2, 97, 99]), missed);
   // The order of 2 units is applied twice, so every later read is wrong too.
   assert.deepEqual(await proofOf([-1, 99, -2, -3, 92, -4, 88]), [
@@ -233,7 +233,7 @@ test("the proof of a wrong read includes the orders since the last correct read"
   assert.deepEqual(await proofOf([...Array(40).fill(-1), -2, 60]), ["buy 2", "quantity 60"]);
 });
 
-test("the proof of an oversale has the orders that took the stock, and a restock is marked as inferred", async () => {
+test("the minimized history for overselling keeps the orders that used up the stock, and shows an inferred restock", async () => {
   assert.deepEqual(await proofOf([-90, 10, -6, -5]), ["quantity 10", "buy 6", "buy 5"]);
   const restock = { when: 0, to: 100 };
   assert.deepEqual(await proofOf([-100, -5, 100], { restock }), [
@@ -244,14 +244,14 @@ test("the proof of an oversale has the orders that took the stock, and a restock
   ]);
 });
 
-test("minimizing an incomplete history keeps the limit that was exceeded", async () => {
+test("after an incomplete history is minimized, the report still states the maxPerOrder limit that was exceeded", async () => {
   const source = Readable.from([`{"complete":false,"rules":{"maxPerOrder":1}}\n${order}\n${read}`]);
   const text = formatVerdict(await verifyHistory(source, { smallest: true }));
   assert.match(text, /reduced to 1 operation:\n {2}The market's rules: maxPerOrder 1\n\nquantity-limit/);
 });
 
 longTest(
-  "an undecided search fails the check if it was requested, and is only mentioned otherwise",
+  "a linearizability search that gives up causes exit code 1 if the user requested the search, and otherwise only a note",
   async () => {
     const result = await verifyHistory(Readable.from([order]), { linearizable: true });
     assert(result.kind === "ok" && result.linearizable !== undefined);
@@ -268,7 +268,10 @@ longTest(
   },
 );
 
-/** Hundreds of orders of unknown outcome, and a refusal that they explain in more ways than can be tried. */
+/**
+ * A history that is too hard to search: hundreds of orders with unknown outcome, and a refusal for which too many
+ * subsets of those orders would have to be tried.
+ */
 function busy(): string {
   const lost = Array.from({ length: 300 }, (_, i) => {
     const asked = {

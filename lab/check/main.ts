@@ -26,7 +26,7 @@ export interface BadLine {
   readonly reason: string;
 }
 
-/** The result of the search for each item. */
+/** The result of the linearizability search, overall and for each item. */
 export interface SearchReport {
   readonly kind: LinearizableVerdict["kind"];
   /** Whether the user requested the search. Small histories are searched without a request. */
@@ -34,18 +34,24 @@ export interface SearchReport {
   readonly items: readonly ItemVerdict[];
 }
 
-/** No violation was found, but the requested search was given up (`undecided`), or no order was answered. */
+/**
+ * No violation was found, but nothing is proved either: the requested linearizability search reached its limit
+ * (`undecided`), or no order was answered (`inconclusive`).
+ */
 type NoVerdict = { readonly kind: "undecided" | "inconclusive" } & Counts;
 
 export type VerifyResult =
   | ((Verdict | NoVerdict) & {
-      /** A diagram for each violation that is described in full. */
+      /** A text timeline for each entry of `violations`. */
       readonly pictures: readonly string[];
-      /** Absent if the history is large and the search was not requested. */
+      /** The result of the linearizability search. Absent if the history is large and the search was not requested. */
       readonly linearizable?: SearchReport;
       /** Items of a complete history whose values were not checked exactly, because they may have been restocked. */
       readonly inexact?: readonly string[];
-      /** The first violation, reduced to as few operations as were found; absent unless requested. */
+      /**
+       * The history, minimized to the operations that show its first violation. Absent unless the option `smallest` is
+       * set.
+       */
       readonly smallest?: Recording;
     })
   | { readonly kind: "unreadable"; readonly badLines: readonly BadLine[]; readonly badLinesTotal: number };
@@ -53,15 +59,15 @@ export type VerifyResult =
 export interface VerifyOptions {
   /** Search for a linearization, however large the history is. */
   readonly linearizable?: boolean;
-  /** Reduce the history of the first violation to as few operations as possible. */
+  /** Minimize an illegal history to as few operations as still show its first violation. */
   readonly smallest?: boolean;
 }
 
 /** The maximum number of invalid lines that are listed. Further ones are only counted. */
 const badLinesMax = 20;
-/** Histories up to this size are always searched. */
+/** The linearizability search runs without being requested on histories of up to this many operations. */
 const autoSearchOperationsMax = 20_000;
-/** The maximum number of contradictions of the search that are described in full. */
+/** How many violations found by the linearizability search are described in full. Further ones are only counted. */
 const contradictionsMax = 10;
 
 /** Read and check a history. Rejects only if the source cannot be read. */
@@ -129,14 +135,16 @@ function judge(history: Recording, options: VerifyOptions): VerifyResult {
 }
 
 /**
- * Whether an order was placed, or refused because of the market's state. Other refusals, such as for a wrong token,
- * reveal no state.
+ * Whether the operation is an order that was placed (200), or refused because of the market's state (409). Other
+ * refusals, such as for a wrong token, reveal nothing about the state.
  */
 function isAnsweredOrder(operation: Operation): boolean {
   return placesOrder(operation) && (operation.status === 200 || operation.status === 409);
 }
 
-/** Splits the input into lines. Node's own line reader would take longer than the parsing. */
+/**
+ * Calls `take` for each line of the input. Node's `readline` is avoided because it is slower than parsing the lines.
+ */
 async function eachLine(input: Readable, take: (line: string) => void): Promise<void> {
   let rest = "";
   for await (const chunk of input.setEncoding("utf8")) {
@@ -151,7 +159,7 @@ async function eachLine(input: Readable, take: (line: string) => void): Promise<
   if (rest !== "") take(rest);
 }
 
-/** The result as text. */
+/** Formats the result of `verifyHistory` as the report that `bazaar verify` prints. */
 export function formatVerdict(result: VerifyResult): string {
   switch (result.kind) {
     case "unreadable": {
@@ -212,8 +220,8 @@ function formatViolation({ rule, message }: Violation, picture = ""): string {
 }
 
 /**
- * Formats the first violation with its minimized history. The others get no diagrams, because they often have the same
- * cause.
+ * Formats the first violation with its minimized history and a timeline. The other violations get one line each,
+ * because they often have the same cause.
  */
 function formatWithProof(smallest: Recording, violations: readonly Violation[]): string[] {
   const [first, ...others] = violations;
@@ -230,7 +238,10 @@ function formatWithProof(smallest: Recording, violations: readonly Violation[]):
 
 const lineOf = ({ rule, message }: Violation): string => `  ${rule}: ${message}`;
 
-/** The exit code of `bazaar verify`: 0 ok, 3 illegal, 1 where there is no verdict. */
+/**
+ * The exit code of `bazaar verify`: 0 for ok, 3 for illegal, and 1 if the history is unreadable, undecided or
+ * inconclusive.
+ */
 export function verdictExitCode(result: VerifyResult): 0 | 1 | 3 {
   return result.kind === "ok" ? 0 : result.kind === "illegal" ? 3 : 1;
 }

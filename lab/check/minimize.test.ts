@@ -9,7 +9,10 @@ import { generate } from "./random-history.test-support.ts";
 
 const seeds = process.env.BAZAAR_TEST_DEPTH === "full" ? 60 : 12;
 
-/** Returns a recording's violations, except gaps in the order numbers, which removing orders causes. */
+/**
+ * Returns the checker rules that a history violates. Gaps in the order numbers are ignored, because the minimizer
+ * creates them by removing orders.
+ */
 function faults(recording: Recording): string[] {
   const positions = checkByPosition(recording);
   const rules = positions.kind === "ok" ? [] : positions.violations.map(({ rule }) => rule);
@@ -51,7 +54,7 @@ test("a history with one wrong answer among hundreds of operations is minimized 
     const lie = { ...read, value: { ...read.value, volume: Number(read.value?.volume) + 1 } };
     const lied = operations.map((operation) => (operation === read ? lie : operation));
     const history = { header, operations: lied };
-    // A change of the item with an unknown outcome could explain the wrong answer.
+    // Skip histories that are still legal: a write with an unknown outcome can explain the falsified answer.
     if (checkLinearizable(history).kind !== "illegal") continue;
     told++;
     const small = minimizeViolation(history, { rule: "linearizable", message: "", operations: [] });

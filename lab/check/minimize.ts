@@ -1,16 +1,19 @@
 /**
- * Reduces an illegal history to as few operations as possible by delta debugging: it removes ever smaller parts as
- * long as the history stays illegal (Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input",
- * 2002).
+ * Reduces an illegal history to as few operations as possible by delta debugging: it removes ever smaller parts as long
+ * as the history stays illegal (Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", 2002).
  *
- * Removing operations must not create a violation, or the result would show something that never happened.
- * Observations can always be removed. Writes (orders, cancellations and changes) can be removed if other clients may
- * have written too, so a complete history is first tried as an open one. If it is illegal only because it is
- * complete, a write is removed only with its whole item, or if it ended before everything left of its item began
- * (then `initial` is adjusted), or if it began after that ended. Writes of linked items stay.
+ * Removing operations must not create a violation, or the result would show something that never happened. Observations
+ * can always be removed. Writes (orders, cancellations and changes) can be removed freely from an open history, which
+ * allows for unrecorded clients, so a complete history is first tried as an open one. If it is illegal only as a
+ * complete history, a write is removed only in these cases:
+ * - its whole item is removed;
+ * - it ended before all remaining operations on its item began. Then the header's `initial` is adjusted;
+ * - it began after all those operations ended.
+ *
+ * Writes of linked items are not removed in these cases.
  *
  * An adjusted `initial` can hide the cause: a stale read contradicts it even without the order that the read missed. So
- * the writes since the last correct read are put back in the end.
+ * the last step puts back the writes since the last correct read.
  */
 import { checkByPosition } from "./by-position.ts";
 import {
@@ -28,10 +31,13 @@ import { checkLinearizable } from "./linearizable.ts";
 import { readRequests } from "./requests.ts";
 import type { Violation } from "./verdict.ts";
 
-/** Whether a recording has the violation in question. */
+/** Whether a candidate history still shows the violation that is being minimized. */
 export type ViolationPredicate = (recording: Recording) => boolean;
 
-/** Lines that are kept or removed together: those of one write, of a hold with its end, or one observation. */
+/**
+ * Lines of a history that the minimizer keeps or removes together: one write with its retries, a hold with its
+ * confirmation or release, or one observation.
+ */
 interface OperationGroup {
   readonly lines: readonly Operation[];
   readonly kind: "done" | "unknown" | "observation";
@@ -40,21 +46,27 @@ interface OperationGroup {
   readonly end: number;
 }
 
-/** The maximum number of candidates to try. After that, the smallest one so far is the result. */
+/** The most candidate histories that the minimizer tries. It then returns the smallest illegal one so far. */
 const trialsMax = 4_000;
 
-/** The search limit for each item of a candidate history. A candidate that exceeds it is too large to be useful. */
+/**
+ * The most states that the linearizability search explores per item of a candidate history. A candidate that needs more
+ * is too large to be useful.
+ */
 const configurationsMax = 20_000;
 
-/** How many writes are put back in search of a read that confirms the initial state. */
+/**
+ * The most writes that `withCause` puts back into a minimized history while looking for a read that confirms its
+ * initial state.
+ */
 const restoredWritesMax = 20;
 
-/** The smallest history found that still violates the same rule. */
+/** Returns the smallest part of `recording` found that still violates the same checker rule. */
 export function minimizeViolation(recording: Recording, { rule }: Violation): Recording {
   const orders = ({ operations }: Recording): number => operations.filter(({ op }) => op === "order").length;
   const all = orders(recording);
   return minimize(recording, (candidate) => {
-    // Removing an order leaves a gap in the numbers, so gaps are only valid in the full history.
+    // Removing an order creates a gap in the order numbers, so a gap proves something only if all orders are kept.
     if (rule === "number-gap" && candidate.header.complete && orders(candidate) < all) return false;
     if (rule === "linearizable")
       return checkLinearizable(candidate, { configurationsMax }).kind === "illegal";
@@ -63,7 +75,10 @@ export function minimizeViolation(recording: Recording, { rule }: Violation): Re
   });
 }
 
-/** `recording` must be faulty. The result is faulty too, and contains only operations of `recording`. */
+/**
+ * Removes operations from `recording` for as long as the predicate `faulty` stays true, trying at most `trials`
+ * candidates. `faulty` must be true of `recording` itself.
+ */
 export function minimize(
   recording: Recording,
   faulty: ViolationPredicate,
@@ -75,7 +90,7 @@ export function minimize(
   const { initial: _, linked, ...claims } = recording.header;
   const header = { ...claims, complete: false };
   let best = recording;
-  // Every history claims to contain all changes of its linked items.
+  // A header with "linked" asserts, like a complete one, that the history has all changes of those items.
   if ((!claims.complete && linked === undefined) || judge({ header, operations: recording.operations })) {
     const units = groupOperations(recording.operations);
     best = {
@@ -94,7 +109,7 @@ export function minimize(
   return withFewerRows(best, judge);
 }
 
-/** Remove parts of `all`, halves first and single elements last, as long as `holds` accepts the rest. */
+/** Removes chunks of `all`, large ones first and single elements last, as long as `holds` is true of the remainder. */
 function deltaDebug<T>(all: readonly T[], holds: (kept: readonly T[]) => boolean): readonly T[] {
   let kept = all;
   for (let size = all.length; size >= 1; ) {
@@ -115,7 +130,7 @@ function linesOf(units: readonly OperationGroup[]): Operation[] {
   return units.flatMap(({ lines }) => lines).sort((a, b) => a.start - b.start);
 }
 
-/** Groups the operations into units, sorted by start time. */
+/** Collects the operations into groups that are kept or removed together, sorted by start time. */
 function groupOperations(operations: readonly Operation[]): OperationGroup[] {
   const byName = Map.groupBy(operations, (operation) => (isWrite(operation) && operation.key) || operation);
   return mergeHoldGroups([...byName.values()].map(groupOf)).sort((a, b) => a.start - b.start);
@@ -186,8 +201,9 @@ function withFewerOperations(recording: Recording, judge: Judge): Recording {
 }
 
 /**
- * Puts the writes of `whole` that precede the wrong answer back into `small`, the latest first, refused ones included. It
- * stops at a read that shows the initial state, but not before a write that was acknowledged ahead of the wrong answer.
+ * Makes the minimized history `small` show the cause of its wrong answer. Earlier writes of the original history
+ * `whole`, including refused ones, are put back, the latest first, until a read confirms the initial state. The last
+ * write that was acknowledged before the wrong answer is always put back.
  */
 function withCause(small: Recording, whole: Recording, faulty: ViolationPredicate): Recording {
   const units = groupOperations(whole.operations);
@@ -223,7 +239,7 @@ function withCause(small: Recording, whole: Recording, faulty: ViolationPredicat
     kept.add(next);
   }
   if (unconfirmed !== undefined) return unconfirmed;
-  // The writes overlap, so that none of them can begin the history.
+  // The writes overlap in time, so the history cannot be cut between them. Put all of them back.
   for (const unit of missing) kept.add(unit);
   return keptWith() ?? small;
 }
@@ -253,7 +269,7 @@ function withoutWrites(
     for (const share of sharesOf(write)) {
       const span = spans.get(share.item);
       if (span === undefined || unit.start > span.last) continue;
-      // The time at which a hold expired is unknown.
+      // A hold cannot be folded into the initial state, because the time of its expiry is unknown.
       const isOfHold = unit.lines.some(({ op }) => op.endsWith("hold"));
       if (unit.kind === "unknown" || isOfHold || unit.end >= span.first) return undefined;
       const before = initial.get(share.item);
@@ -269,7 +285,8 @@ function withoutWrites(
 function itemAfter(before: InitialItem, write: Operation, share: ItemShare): InitialItem {
   const quantity = before.quantity + stockUnitsOf(write, share);
   if (write.op === "order") return { ...before, quantity, volume: before.volume + (share.quantity ?? 0) };
-  // The last price of concurrent changes is unknown: leave it out, so that the first reported price holds.
+  // If price changes were concurrent, the final price is unknown. Omit it, so that the checkers adopt the first price
+  // that an answer reports.
   const { priceMinor: _, ...unpriced } = before;
   return { ...(write.priceMinor === undefined ? before : unpriced), quantity };
 }
@@ -293,7 +310,7 @@ function spansOf(units: readonly OperationGroup[]): Map<string, Span> {
   return spans;
 }
 
-/** Remove rows of lists that do not matter. */
+/** Removes the rows of "list" operations that the violation does not need. */
 function withFewerRows(recording: Recording, judge: Judge): Recording {
   let best = recording;
   recording.operations.forEach((list, at) => {

@@ -1,6 +1,6 @@
 /**
- * The rules of order numbers and positions: both are unique, numbers rise with positions, and in a complete history
- * there is no order and no cancellation that nobody asked for.
+ * Checks order numbers and log positions: both must be unique, and numbers must rise with positions. In a complete
+ * history, every order and every cancellation must also have been requested by a client.
  */
 import { endOf, type Operation, placesOrder, type Recording, sharesOf } from "./history.ts";
 import { orderPosition, type Requests, type Write } from "./requests.ts";
@@ -60,8 +60,8 @@ function checkSequence(inOrder: readonly Write[], findings: Findings): void {
 }
 
 /**
- * Every missing number belongs to an order with unknown outcome, which had begun before an order with a higher number
- * was reported.
+ * Checks gaps in the order numbers. Each missing number must belong to an order with unknown outcome that began before
+ * the next higher number was reported.
  */
 function checkGaps(orders: readonly Write[], unknown: readonly Operation[], findings: Findings): void {
   const begun = unknown.map(({ start }) => start).sort((a, b) => a - b);
@@ -80,7 +80,9 @@ function checkGaps(orders: readonly Write[], unknown: readonly Operation[], find
   }
 }
 
-/** An order that only a query reports must be one of those with unknown outcome. */
+/**
+ * Checks that each order which a query found, but which was never acknowledged, matches a request with unknown outcome.
+ */
 function checkPhantomOrders(
   found: readonly Operation[],
   unknown: readonly Operation[],
@@ -99,7 +101,7 @@ function checkPhantomOrders(
   }
 }
 
-/** A query shows an order as cancelled only if somebody had asked for that. */
+/** Checks that a query shows an order as cancelled only if a client had requested its cancellation. */
 function checkPhantomCancellations(
   { operations }: Recording,
   writes: readonly Write[],

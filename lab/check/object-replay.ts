@@ -1,8 +1,10 @@
 /**
- * Replays a sequential object in the order of the positions. An observation must fit at its own position, and also at the
- * highest one that any answer had reported when it began; otherwise it is stale.
+ * Checks a sequential object (a group of items with one model) by replaying its calls in the sequence of their log
+ * positions. A read must match the state at its own position. It must also match the state at the highest position that
+ * any answer had reported when the read began; otherwise it is stale.
  *
- * Events without a request have no known position, so the replay keeps every state that they may have led to.
+ * Events without a request, such as expiries, have no known position, so the replay keeps every state that they may
+ * have led to.
  */
 import { Cursor } from "./cursor.ts";
 import { endOf, type Operation, positionOf } from "./history.ts";
@@ -10,17 +12,20 @@ import type { Requests } from "./requests.ts";
 import { type Call, callsOf, isObservation, type SequentialObject } from "./sequential-object.ts";
 import type { Findings } from "./verdict.ts";
 
-/** The replay gives up above this many possible states, so it never reports a false violation. */
+/** If more states than this are possible, the replay stops without a verdict, rather than risk a false violation. */
 const statesMax = 1_024;
 
 interface Checkpoint {
   readonly call: Call;
   readonly position: number;
-  /** The answer that reported the position, if it is not the call's own. */
+  /** If `position` is not the call's own, the earlier answer that reported it. */
   readonly seen?: Operation | undefined;
 }
 
-/** The first violation ends the replay, because it would cause further ones. */
+/**
+ * Replays the object's calls and adds the first violation to `findings`. It stops there, because later violations would
+ * be consequences of the first.
+ */
 export function replayObject(
   object: SequentialObject,
   operations: readonly Operation[],

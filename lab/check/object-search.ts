@@ -1,6 +1,7 @@
 /**
- * Searches for a valid order of a sequential object's calls, without positions. The algorithm is that of search.ts, depth
- * first: an observation that fits is placed at once, and a configuration is tried only once.
+ * The linearizability search for a sequential object (a group of items with one model). It uses no log positions. As in
+ * search.ts, the search is depth first, a read that matches the state is linearized at once, and each configuration is
+ * visited only once.
  */
 import type { Operation } from "./history.ts";
 import { plural } from "./plural.ts";
@@ -9,9 +10,9 @@ import { type Call, callsOf, isObservation, type SequentialObject } from "./sequ
 
 interface Configuration {
   readonly state: unknown;
-  /** Calls that may come next: those that began before any of them ended. */
+  /** The calls that may be linearized next: each began before any other remaining call ended. */
   readonly open: readonly Call[];
-  /** The index of the first call after the open calls. */
+  /** The index in `calls` of the first call that is neither linearized nor in `open`. */
   readonly next: number;
   readonly lastWrite?: Operation | undefined;
 }
@@ -21,7 +22,10 @@ export type ObjectSearch = { readonly operations: number; readonly configuration
   | { readonly kind: "illegal"; readonly message: string; readonly culprits: readonly Operation[] }
 );
 
-/** A configuration contains the whole object, so it takes about as much memory as this many single-item configurations. */
+/**
+ * A configuration of this search holds the state of several items, so it counts as this many single-item configurations
+ * against the memory limit.
+ */
 const configurationWeight = 20;
 
 const deadlineOf = (open: readonly Call[]): number => Math.min(...open.map(({ end }) => end));
@@ -63,7 +67,7 @@ export function searchObject(
   return { kind: "illegal", message, culprits, ...counts() };
 }
 
-/** Adds the calls that may now come next, and linearizes the observations that match the state. */
+/** Opens the calls that may now come next, and at once linearizes every read that matches the state. */
 function linearizeObservations(
   object: SequentialObject,
   calls: readonly Call[],

@@ -20,7 +20,7 @@ function isObject(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Times above 2^53 are accepted: rounding does not change their order. */
+/** Integers above 2^53 are accepted too: nanosecond times can be that large, and rounding keeps their sequence. */
 function isNonNegativeInteger(value: unknown): value is number {
   return typeof value === "number" && Number.isInteger(value) && value >= 0;
 }
@@ -57,7 +57,10 @@ const optionalFields: FieldTypes = [
   ["state", [(state) => holdStates.includes(state), "active, confirmed, released or expired"]],
 ];
 
-/** Fields that are lists: what each entry is called, the fields that it needs, and the kinds of all its fields. */
+/**
+ * How to validate the fields that are arrays. `each` names an entry in error messages, `needs` lists an entry's
+ * required fields, and `kinds` gives the types of all its fields.
+ */
 const lists = {
   rows: { each: "row", needs: ["item"], kinds: [["item", text], ...value] },
   lines: {
@@ -82,7 +85,7 @@ const lists = {
   },
 } as const satisfies Record<string, { each: string; needs: readonly string[]; kinds: FieldTypes }>;
 
-/** The first field with a wrong type, or `undefined`. */
+/** Returns an error message for the first field with a wrong type, or `undefined` if there is none. */
 function fieldTypeFault(fields: Fields, kinds: FieldTypes, where = ""): string | undefined {
   for (const [name, [accepts, description]] of kinds) {
     if (fields[name] !== undefined && !accepts(fields[name]))
@@ -140,7 +143,7 @@ const operationNames = new Map<unknown, string>([
   ["read-linked", "a read of linked items"],
 ] satisfies [Operation["op"], string][]);
 
-/** Reasons that concern one item of the order. */
+/** The refusal reasons that blame one item, which the history line must then name. */
 const singleItemReasons: readonly unknown[] = [insufficientStock, quantityExceeded, priceChanged];
 
 /** The first error in the fields that this kind of operation needs, or `undefined`. */
@@ -214,7 +217,10 @@ function withoutNulls(fields: Fields): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([, field]) => field !== null));
 }
 
-/** `positions`: false if the header says that the history has none. */
+/**
+ * Parses and validates one line of a history. Pass `positions` as false if the header says that operations have no log
+ * positions.
+ */
 export function parseLine(written: string, positions = true): Line {
   let line: unknown;
   try {

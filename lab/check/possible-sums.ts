@@ -1,7 +1,7 @@
 /**
- * The possible sums of any subset of some quantities. Exact while there are few sums. Above that limit every sum up
- * to the total counts as possible, which keeps the checker sound: it may miss a violation, but never reports a false
- * one.
+ * The set of all subset sums of some quantities. It is exact up to `sumsMax` distinct sums. Beyond that, every sum up
+ * to the total counts as possible. This keeps the history checker sound: it may miss a violation, but never reports a
+ * false one.
  */
 
 /** The maximum number of distinct sums that are tracked. */

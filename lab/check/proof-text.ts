@@ -1,4 +1,4 @@
-/** Describes a reduced history so that a reader can check its violation without the recording. */
+/** Describes a minimized history, so that a reader can verify its violation by hand without the full recording. */
 import { checkByPosition } from "./by-position.ts";
 import { explain } from "./explanation.ts";
 import type { HistoryHeader, Recording } from "./history.ts";
@@ -6,17 +6,22 @@ import { type Contradiction, checkLinearizable } from "./linearizable.ts";
 import { describeFields } from "./timeline.ts";
 import type { Violation } from "./verdict.ts";
 
-/** If a history is larger than this, only the contradicting operations and their neighbours are drawn. */
+/**
+ * In a history with more operations than this, the timeline shows only the contradicting operations and their
+ * neighbours.
+ */
 const drawnOperationsMax = 40;
 
 interface ProofText {
-  /** What the reader must know besides the operations, one fact in each line. */
+  /**
+   * Lines of text with the header's assumptions: the initial stock, the limits, and whether the history is complete.
+   */
   readonly premises: readonly string[];
   readonly violation: Violation;
   readonly picture: string;
 }
 
-/** `original` is the violation in the whole recording. */
+/** Describes the minimized history `proof`. `original` is the violation as it was found in the full history. */
 export function proofText(proof: Recording, original: Violation): ProofText {
   const found = findViolationInProof(proof, original) ?? { violation: original };
   const { violation } = found;
@@ -28,7 +33,9 @@ export function proofText(proof: Recording, original: Violation): ProofText {
   return { premises: premisesOf(header), violation, picture };
 }
 
-/** The original message may name operations that are not part of the reduced history. */
+/**
+ * Checks the minimized history again, because the original violation's message may name operations that were removed.
+ */
 function findViolationInProof(proof: Recording, { rule }: Violation): Contradiction | undefined {
   if (rule === "linearizable") return checkLinearizable(proof).contradictions[0];
   const verdict = checkByPosition(proof);

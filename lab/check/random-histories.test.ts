@@ -1,6 +1,7 @@
 /**
- * Random histories: both checkers accept every history that a market can have answered, the search agrees with brute
- * force, and one changed answer is always noticed. `BAZAAR_TEST_DEPTH=full` tries more of them.
+ * Tests the history checkers on random histories: both accept every history that a correct market can produce, the
+ * linearizability search agrees with brute force, and a single falsified answer is detected. `BAZAAR_TEST_DEPTH=full`
+ * tries more histories.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -15,8 +16,8 @@ import type { Rule } from "./verdict.ts";
 const isFull = process.env.BAZAAR_TEST_DEPTH === "full";
 
 /**
- * A few operations on one item whose answers are guesses not far from the truth, so that about half of the histories can be
- * explained.
+ * Generates a few operations on one item. Their answers are sometimes slightly wrong, so that about half of the
+ * histories are linearizable.
  */
 function guesses(random: Random, complete: boolean): { header: HistoryHeader; operations: Operation[] } {
   const between = (low: number, high: number): number => integerBetween(random, low, high);
@@ -94,7 +95,7 @@ function guesses(random: Random, complete: boolean): { header: HistoryHeader; op
 }
 
 for (const complete of [true, false]) {
-  test(`the search agrees with brute force on ${complete ? "complete" : "incomplete"} histories`, () => {
+  test(`the linearizability search agrees with brute force on random ${complete ? "complete" : "incomplete"} histories`, () => {
     const seen = { explained: 0, impossible: 0 };
     for (let seed = 0; seed < 4_000; seed++) {
       const { header, operations } = guesses(seededRandom(seed), complete);
@@ -115,15 +116,15 @@ for (const complete of [true, false]) {
 }
 
 const plans: readonly (Plan & { readonly what: string })[] = [
-  { what: "of known orders", operations: 200, unknown: 0, unrecorded: 0 },
-  { what: "with orders of unknown outcome", operations: 200, unknown: 0.1, unrecorded: 0 },
-  { what: "with many orders of unknown outcome", operations: 300, unknown: 0.6, unrecorded: 0 },
-  { what: "of many at once", operations: 200, unknown: 0.1, unrecorded: 0, spread: 2_000 },
-  { what: "recorded in part", operations: 200, unknown: 0.1, unrecorded: 0.4 },
+  { what: "all outcomes are known", operations: 200, unknown: 0, unrecorded: 0 },
+  { what: "some orders have an unknown outcome", operations: 200, unknown: 0.1, unrecorded: 0 },
+  { what: "most orders have an unknown outcome", operations: 300, unknown: 0.6, unrecorded: 0 },
+  { what: "many operations overlap", operations: 200, unknown: 0.1, unrecorded: 0, spread: 2_000 },
+  { what: "some operations are not recorded", operations: 200, unknown: 0.1, unrecorded: 0.4 },
 ];
 
 for (const plan of plans) {
-  test(`both checkers accept every legal history ${plan.what}`, () => {
+  test(`both checkers accept randomly generated legal histories: ${plan.what}`, () => {
     const from = firstSeed();
     for (let seed = from; seed < from + (isFull ? 300 : 20); seed++) {
       const history = generate(seededRandom(seed), plan);
@@ -133,7 +134,7 @@ for (const plan of plans) {
   });
 }
 
-/** Returns the operations with one wrong answer; `undefined` if they offer no opportunity. */
+/** Returns the operations with one answer falsified, or `undefined` if no operation is suitable. */
 type Falsify = (operations: readonly Operation[], random: Random) => readonly Operation[] | undefined;
 
 const pick = <T>(random: Random, from: readonly T[]): T | undefined =>
@@ -144,7 +145,7 @@ const step = (random: Random): number => (random() < 0.5 ? -1 : 1) * integerBetw
 const replaced = (operations: readonly Operation[], one: Operation, by: Partial<Operation>): Operation[] =>
   operations.map((other) => (other === one ? { ...one, ...by } : other));
 
-/** Changes one operation to which `change` applies. */
+/** Builds a `Falsify` that overwrites fields of one random operation for which `change` returns new values. */
 const alter =
   (change: (operation: Operation, random: Random) => Partial<Operation> | undefined): Falsify =>
   (operations, random) => {
@@ -157,7 +158,9 @@ const alter =
     return operation && by && replaced(operations, operation, by);
   };
 
-/** Changes an operation that began after another one had ended. */
+/**
+ * Builds a `Falsify` that picks two operations, one of which ended before the other began, and changes the later one.
+ */
 const alterLater =
   (change: (earlier: Operation, later: Operation) => Partial<Operation> | undefined): Falsify =>
   (operations, random) => {
@@ -171,7 +174,7 @@ const alterLater =
     return pair && replaced(operations, pair.b, pair.by);
   };
 
-/** Adds an operation made from another one. */
+/** Builds a `Falsify` that appends one operation, which `make` derives from a random existing one. */
 const add =
   (make: (operation: Operation) => Operation | undefined): Falsify =>
   (operations, random) => {
@@ -237,8 +240,9 @@ const values: readonly Rule[] = ["value", "value-changed", "negative-stock"];
 const olderReads: readonly Rule[] = ["real-time-read", "backward-read"];
 
 /**
- * Ways to falsify a history. The position-based checker must report one of `rules`. `bySearch` is the minimum share
- * that the search must detect, since a concurrent change can make a falsified answer valid.
+ * Ways to falsify a history. The position-based checker must report one of `rules`. `bySearch` is the minimum fraction
+ * of the falsified histories that the linearizability search must reject. It may be below 1, since a concurrent change
+ * can make a falsified answer valid.
  */
 const falsifications: Record<
   string,
@@ -354,7 +358,7 @@ const falsifications: Record<
 };
 
 for (const [what, { falsify, rules, bySearch = 0 }] of Object.entries(falsifications)) {
-  test(`a falsified history is rejected: ${what}`, () => {
+  test(`the checkers reject a random history with one falsified detail: ${what}`, () => {
     const noticed = { search: 0, all: 0 };
     const seeds = isFull ? 150 : 20;
     for (let seed = 0; seed < seeds; seed++) {

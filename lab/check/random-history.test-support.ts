@@ -1,6 +1,7 @@
 /**
- * Generates random histories: a market executes one operation after another, each operation gets an interval around
- * the moment when it took effect, and the clients' view is recorded.
+ * Generates random legal histories for testing the checkers. A model market executes one operation after another. Each
+ * operation gets a start and an end time around the moment when it took effect, and is recorded as its client would see
+ * it.
  */
 import { integerBetween, type Random } from "../../src/lib/random.ts";
 import { RandomHolds } from "../features/holds/random-holds.test-support.ts";
@@ -18,12 +19,20 @@ export interface Plan {
   readonly operations: number;
   /** The probability that the outcome of an order, cancellation or change stays unknown. */
   readonly unknown: number;
-  /** The chance that an operation is not recorded: the history is then not complete. */
+  /**
+   * The probability that an operation is left out of the history. Above 0, the header marks the history as incomplete.
+   */
   readonly unrecorded: number;
-  /** How far an operation extends around its linearization point. These points are 100 time units apart. */
+  /**
+   * The maximum time between an operation's linearization point and its start or end. The points are 100 time units
+   * apart.
+   */
   readonly spread?: number;
   readonly items?: readonly string[];
-  /** Whether clients hold units. Then linearization points are a second apart, because holds last for seconds. */
+  /**
+   * Whether to generate operations on holds. If so, linearization points are a second apart, because holds last for
+   * seconds.
+   */
   readonly holds?: boolean;
 }
 
@@ -36,7 +45,7 @@ const defaultItems = ["FishCo", "BoarCo", "MenhirCo"];
 const firstPrice = 1_000;
 const rules = { maxQuantity: 60, maxPerOrder: 12 } as const satisfies MarketRules;
 
-/** An acknowledged order, and the position of its cancellation. */
+/** An acknowledged order and, once it is cancelled, the log position of its cancellation. */
 interface PlacedOrder {
   readonly order: Operation;
   cancelledAt?: number;
@@ -67,7 +76,7 @@ export function generate(random: Random, plan: Plan): GeneratedHistory {
     if (operation === undefined) continue;
     const isWrite = operation.key !== undefined;
     if (isWrite && random() < 0.05) {
-      // This request is never applied.
+      // Add a copy of the write that gets no answer and never takes effect.
       operations.push({ ...requestFields(operation), key: `never-${i}`, end: null, status: null });
     }
     const isHidden = isWrite && random() < plan.unknown;
@@ -92,7 +101,7 @@ export function generate(random: Random, plan: Plan): GeneratedHistory {
   return { header: header.complete ? { ...header, initial } : header, operations };
 }
 
-/** The fields that a client knows before the answer. */
+/** Strips the answer from an operation, leaving only the fields that its client knew when sending the request. */
 function requestFields({
   status,
   position,
@@ -112,7 +121,7 @@ function requestFields({
 }
 
 const secondNs = 1_000_000_000;
-/** Share of operations about holds. */
+/** The fraction of generated operations that concern holds, if `Plan.holds` is set. */
 const holdsShare = 0.35;
 
 class RandomMarket implements RandomTrading {
@@ -133,12 +142,15 @@ class RandomMarket implements RandomTrading {
     });
   }
 
-  /** Orders whose client got an answer can be queried and cancelled. */
+  /** Records an acknowledged order, so that later random operations can query or cancel it. */
   remember(order: Operation): void {
     this.#placed.push({ order });
   }
 
-  /** Draws an operation. Returns `undefined` if the current state offers no opportunity for it. */
+  /**
+   * Executes a random operation and returns its record. Returns `undefined` if it drew a query or a cancellation while
+   * no order exists.
+   */
   operation(interval: Interval, key: string): Operation | undefined {
     const dice = this.#random();
     if (dice < 0.38) return this.#order(interval, key);
@@ -163,7 +175,7 @@ class RandomMarket implements RandomTrading {
     return this.#number++;
   }
 
-  /** Unrecorded commands use positions too. */
+  /** Advances the log position by 1 to 3, because in a real market unrecorded commands also take up positions. */
   nextPosition(): number {
     this.#position += this.#between(1, 3);
     return this.#position;
@@ -262,7 +274,10 @@ class RandomMarket implements RandomTrading {
     return { ...change, ...moved, value: { quantity, volume, priceMinor: item.priceMinor } };
   }
 
-  /** Add the units of all lines to the stock, or remove them; or refuse and change nothing. */
+  /**
+   * Adds the units of all lines to the stock (`sign` 1) or removes them (`sign` -1). If any item refuses, nothing
+   * changes. `most` is the limit of units per item, or "cancel" for a cancellation.
+   */
   #move(
     lines: readonly OrderedLine[],
     sign: number,
@@ -276,7 +291,7 @@ class RandomMarket implements RandomTrading {
     }
     for (const [item, asked] of units) {
       const refused = this.#refusalOf(item, asked, sign, most);
-      // A plain order, and a change, name the item anyway.
+      // The refusal names the item that caused it. For a single-item request, this repeats the request's own `item`.
       if (refused !== undefined) return { item: item.name, position, ...refused };
     }
     for (const [item, asked] of units) {
@@ -325,7 +340,9 @@ class RandomMarket implements RandomTrading {
   }
 }
 
-/** The same operation with more units of its item, or of its last line's item. */
+/**
+ * Returns a copy of the operation with its quantity increased by `units`. If it has lines, the last line is increased.
+ */
 export function withMoreUnits(operation: Operation, units: number): Operation {
   const { quantity = 0, lines } = operation;
   const last = lines?.at(-1);

@@ -1,4 +1,7 @@
-/** What the random operations of a feature need of the market in random-history.test-support.ts. */
+/**
+ * The interface through which a feature's generator of random operations, such as holds, uses the model market in
+ * random-history.test-support.ts.
+ */
 import type { Operation, OrderedLine } from "./history.ts";
 
 export interface Item {
@@ -11,14 +14,17 @@ export interface Item {
   position: number;
 }
 
-/** The result of a write: its position, or why it was refused. */
+/** The model market's answer to a write: its log position and status and, if it was refused, the reason. */
 export type Decision = Pick<Operation, "item" | "status" | "reason" | "value"> & {
   readonly position: number;
 };
 
 export type Interval = Pick<Operation, "client" | "start" | "end">;
 
-/** Lines that may name an item several times, and the fields with which a history records them. */
+/**
+ * Randomly drawn order lines (`drawn`), which may repeat an item, and their form in a history: either `item` and
+ * `quantity`, or `lines`.
+ */
 export type DrawnLines = Pick<Operation, "item" | "quantity" | "lines"> & {
   readonly drawn: readonly OrderedLine[];
 };
@@ -28,8 +34,8 @@ export interface RandomTrading {
   nextPosition(): number;
   itemOf(line: OrderedLine): Item;
   drawLines(): DrawnLines;
-  /** Trade the lines, or hold them. */
+  /** Moves the stock for an order or a hold with these lines, or refuses it because of a price or a quantity. */
   trade(side: "buy" | "sell", lines: readonly OrderedLine[]): Decision;
-  /** The fields with which an answer reports the current prices. */
+  /** Returns the fields in which an answer reports the current prices of these lines. */
   pricesOf(lines: DrawnLines): Pick<Operation, "value" | "lines">;
 }

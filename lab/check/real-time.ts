@@ -1,10 +1,10 @@
 /**
- * The real-time rules. One sweep over all starts and ends tracks what completed operations had seen when an operation
- * begins. That bounds what the new operation may show.
+ * Checks that the positions in a history agree with real time. One sweep over all starts and ends tracks what the
+ * completed operations had seen when an operation begins. The new operation must not show anything older.
  *
- * Every answer shows a state at least as new as its position, and operations that begin later must not show an older
- * state. So a read must include every change of its item up to the highest position in *any* completed answer, even
- * if that concerned another item, came from another front-end, or came before the change itself was acknowledged.
+ * Every answer shows a state at least as new as its position. So a read must include every change of its item up to the
+ * highest position in *any* completed answer, even if that answer concerned another item, came from another front-end,
+ * or came before the change itself was acknowledged.
  *
  * An operation precedes another one only if it ended strictly before the other began; equal times are concurrent.
  */
@@ -24,7 +24,10 @@ import {
 import { orderPosition, type Requests, type Write } from "./requests.ts";
 import type { Findings } from "./verdict.ts";
 
-/** For each write with unknown outcome: its position must be higher than this. */
+/**
+ * For each write with unknown outcome, the highest log position that had been seen when it began. If the write took
+ * effect, its own position is higher.
+ */
 export type PositionLowerBounds = ReadonlyMap<Write, number>;
 
 /** Whether the operation reports a position at which its items changed. */
@@ -61,22 +64,33 @@ export function checkRealTime(
 class Sweep {
   readonly #requests: Requests;
   readonly #findings: Findings;
-  /** The completed operation with the highest position, and the one with the highest order number. */
+  /**
+   * Among the completed operations, the one with the highest log position, and the one with the highest order number.
+   */
   #latest: Operation | undefined;
   #highest: Operation | undefined;
   /** For each item, the completed operation that reported its latest change. */
   readonly #seen = new Map<string, Operation>();
   /** For each order number, the first completed operation that reported its cancellation. */
   readonly #cancelled = new Map<number | undefined, Operation>();
-  /** All lines that report changes, by position; those up to the latest position have moved to `#changed`. */
+  /**
+   * All operations that report a change of an item, sorted by log position. Those up to the highest position seen so
+   * far have been consumed into `#changed`.
+   */
   readonly #changes: Cursor<Operation>;
   /** For each hold, the confirmation or release that took effect. */
   readonly #holdEnds = new Map<string | undefined, Operation>();
-  /** For each hold: the highest position that was seen before it could expire. */
+  /** For each hold, the highest log position at which it is known not to have expired yet. */
   readonly #heldUntil = new Map<string | undefined, number>();
-  /** For each item, the expired hold that an answer reported, and a position before its units came back. */
+  /**
+   * For each item, an answer (`told`) that showed a hold on it as expired, and a log position (`after`) that precedes
+   * the expiry.
+   */
   readonly #expired = new Map<string, { readonly after: number; readonly told: Operation }>();
-  /** For each item, the line that reports its last change up to the latest position. */
+  /**
+   * For each item, the operation that reports its last change up to the highest position seen so far, whether or not
+   * that operation has completed.
+   */
   readonly #changed = new Map<string, Operation>();
 
   constructor(operations: readonly Operation[], requests: Requests, findings: Findings) {
@@ -115,7 +129,10 @@ class Sweep {
     }
   }
 
-  /** From this moment on the hold may expire. */
+  /**
+   * Called when the sweep reaches a hold's earliest expiry time. Records the highest position seen so far, which must
+   * precede the expiry.
+   */
   mayExpire({ operation, end }: Write): void {
     if (Number.isFinite(end)) this.#heldUntil.set(operation.hold, this.position);
   }
@@ -153,7 +170,9 @@ class Sweep {
     }
   }
 
-  /** `operation`: a read, a query of an order or hold, or the row of a list. */
+  /**
+   * Checks that an observation is not stale. `operation` is a read, a query of an order or a hold, or a row of a list.
+   */
   checkObservation(operation: Operation): void {
     if (operation.op === "query-hold") this.#checkHold(operation);
     else if (operation.op !== "query") this.#checkShown(operation);
@@ -161,7 +180,10 @@ class Sweep {
     else if (operation.status === 200 && operation.cancelled === false) this.#checkStatus(operation);
   }
 
-  /** A read or row must show every change of its item up to the highest position seen before. */
+  /**
+   * Checks that a read, or a row of a list, includes every change of its item up to the highest position seen before it
+   * began.
+   */
   #checkShown(operation: Operation): void {
     const { op, item = "", status, position } = operation;
     const expired = this.#expired.get(item);
@@ -183,7 +205,10 @@ class Sweep {
     this.#findings.add(op === "list" ? "older-list" : rule, message, culprits);
   }
 
-  /** A hold must not be shown as active after a state beyond its end was seen. */
+  /**
+   * Checks that a query does not show a hold as active once any answer has reached the position of its confirmation or
+   * release.
+   */
   #checkHold(query: Operation): void {
     const end = this.#holdEnds.get(query.hold);
     if (query.state !== "active" || end === undefined || positionOf(end) > this.position) return;

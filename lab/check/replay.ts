@@ -1,11 +1,14 @@
 /**
- * Replays one item of a complete history exactly: a read shows the initial value plus all known orders, cancellations
- * and changes up to its position, and any difference must come from those with unknown outcome. For these only
- * necessary conditions are checked, so a valid history is never rejected: the units that orders bought and sold must
- * be sums of their quantities and never fall. Cancellations and changes do not show in volumes, so after one with
- * unknown outcome only bounds of the stock are known.
+ * Replays one item of a complete history in the sequence of log positions. A read must show the initial value plus all
+ * known orders, cancellations and changes up to its position. Any difference must come from writes with unknown
+ * outcome.
  *
- * Holds may expire at any position after their time. The units that came back must be a sum of theirs, and never fall.
+ * For those writes only necessary conditions are checked, so a valid history is never rejected. The units that orders
+ * with unknown outcome bought and sold must be subset sums of their quantities, and must never fall. Cancellations and
+ * changes do not show in the volume, so after one with unknown outcome only bounds of the stock are known.
+ *
+ * A hold may expire at any position after its expiry time. The units that expiries returned must be a subset sum of
+ * those holds' units, and must never fall.
  */
 import { isRefusedForItsSize, refusedUnits } from "./answers.ts";
 import { Cursor } from "./cursor.ts";
@@ -24,7 +27,10 @@ import { type Effect, type ItemHistory, isTrade } from "./item-history.ts";
 import { PossibleSums } from "./possible-sums.ts";
 import type { Findings, Rule } from "./verdict.ts";
 
-/** The first violation ends the replay, because it would cause further ones. */
+/**
+ * Replays the item's writes and adds the first violation to `findings`. It stops there, because later violations would
+ * be consequences of the first.
+ */
 export function replay(item: ItemHistory, rules: MarketRules, findings: Findings): void {
   const { name, initial, shown } = item;
   if (initial === undefined) return;
@@ -40,7 +46,7 @@ export function replay(item: ItemHistory, rules: MarketRules, findings: Findings
   const applyUpTo = (here: number): boolean => {
     for (const effect of effects.takeWhile(({ position }) => position <= here)) {
       const { operation, share, position } = effect;
-      // A query did not record what it found, so nothing can be checked after it.
+      // If the order is known only from a query that lacks its side or quantity, the stock is unknown from here on.
       const isVague = share.quantity === undefined || operation.side === undefined;
       if (operation.op === "query" && isVague) return false;
       admitBelow(position);
@@ -67,11 +73,14 @@ export function replay(item: ItemHistory, rules: MarketRules, findings: Findings
 
 const isExpiry = ({ operation: { op } }: Effect): boolean => op === "expire-hold";
 
-/** The position at which an answer says that the hold has expired. */
+/** The log position of the answer that showed the hold as expired, or infinity if no answer did. */
 const reportedExpiryPosition = ({ operation }: Effect): number =>
   operation.position ?? Number.POSITIVE_INFINITY;
 
-/** Above this many returned units, only their bounds are checked. */
+/**
+ * If the holds that may have expired total more units than this, the replay checks only bounds of the stock instead of
+ * trying every subset sum.
+ */
 const returnsTriedMax = 1_000;
 
 interface Fault {
@@ -81,31 +90,46 @@ interface Fault {
 
 class Replay {
   readonly #rules: MarketRules;
-  /** The state according to all known operations. */
+  /** The item's available units, counting only writes with a known outcome. */
   #quantity: number;
   /** The available units plus the held units. */
   #existing: number;
   #volume: number;
   #price: number | undefined;
-  /** The position of the item's last known change; before that, the position that reads show. */
+  /**
+   * The log position of the item's last known change. Before the first change, it is the position that the first read
+   * reports.
+   */
   #changed: number | undefined;
-  /** The last known change. */
+  /** The operation that made the item's last known change. */
   last: Operation | undefined;
   /** Whether any write with unknown outcome may have taken effect by now. */
   #isUnsure = false;
-  /** Units that orders with unknown outcome may have traded, and those that they must have traded. */
+  /**
+   * Of the orders with unknown outcome: the totals that they may have bought and sold. `#bought` and `#sold` are the
+   * totals that answers have proved.
+   */
   readonly #buys = new PossibleSums();
   readonly #sells = new PossibleSums();
   #bought = 0;
   #sold = 0;
-  /** Units that cancellations and changes with unknown outcome may have added and removed, and their prices. */
+  /**
+   * Whether a cancellation, change or confirmation with unknown outcome may have taken effect. `#added`, `#removed` and
+   * `#prices` record what such writes may have done.
+   */
   #isAmended = false;
-  /** Whether a confirmation with unknown outcome may have ordered held units, at a price of their own. */
+  /**
+   * Whether a hold's confirmation with unknown outcome may have placed an order, at the hold's price instead of the
+   * current one.
+   */
   #isConfirmed = false;
   #added = 0;
   #removed = 0;
   readonly #prices = new Set<number | undefined>();
-  /** Holds that may have expired, the sums of their units, and how many units must have come back. */
+  /**
+   * The holds that may have expired by now. `#returns` has the subset sums of their units. The units that must be back
+   * in stock are inferred from reads (`#returned`), or reported by answers about the holds (`#expired`).
+   */
   readonly #expiring = new Set<Effect>();
   #returns = new PossibleSums();
   #returned = 0;
@@ -119,7 +143,7 @@ class Replay {
     this.#rules = rules;
   }
 
-  /** Consider the possible effect of a write with unknown outcome. */
+  /** Records that a write with unknown outcome, or a hold's expiry, may have taken effect by now. */
   admit(effect: Effect): void {
     const { operation, share } = effect;
     if (isExpiry(effect)) {
@@ -131,7 +155,8 @@ class Replay {
     if (isTrade(effect)) {
       (operation.side === "sell" ? this.#sells : this.#buys).add(share.quantity ?? 0);
       if (operation.op !== "confirm-hold") return;
-      // If a query finds its order, that looks like a purchase, but the units had left the stock before.
+      // If a query finds the confirmed order, the replay subtracts it like a purchase, although the hold had already
+      // taken the units. Allow for the difference.
       this.#isAmended = true;
       this.#isConfirmed = true;
       this.#added += share.quantity ?? 0;
@@ -144,7 +169,7 @@ class Replay {
     this.#prices.add(operation.priceMinor);
   }
 
-  /** An answer says that the hold has expired, so its units are back. */
+  /** Records that an answer showed the hold as expired, so that its units must be back in stock. */
   expired(effect: Effect): void {
     if (this.#expiring.has(effect)) this.#expired += effect.share.quantity ?? 0;
   }
@@ -159,7 +184,8 @@ class Replay {
     this.#changed = position;
     this.last = operation;
     if (isTrade(effect)) this.#volume += share.quantity ?? 0;
-    // A confirmed hold keeps its own price. An order that only a query reports may have been one.
+    // An order from a confirmed hold has the hold's price, not the current one. An order that is known only from a
+    // query may be such an order.
     const isOfHold = operation.op === "confirm-hold" || (operation.op === "query" && this.#isConfirmed);
     if (operation.op === "hold" || (isTrade(effect) && !isOfHold)) {
       if (this.#isAnotherPrice(share.priceMinor))
@@ -170,14 +196,14 @@ class Replay {
     const { least } = this.#existingBounds();
     if (most < 0) return { rule: "negative-stock", message: `the stock is at most ${most} after ${what}` };
     const { maxQuantity = Number.POSITIVE_INFINITY } = this.#rules;
-    // A cancellation returns its units regardless of the maximum.
+    // Cancellations and returns may raise the stock above the maximum.
     if (existing <= 0 || ["cancel", "return"].includes(operation.op) || least <= maxQuantity)
       return undefined;
     const message = `the stock is at least ${least} after ${what}, but the maximum is ${maxQuantity}`;
     return { rule: "quantity-limit", message };
   }
 
-  /** Bounds of the units that can be bought. */
+  /** The highest and lowest possible number of available units. */
   #bounds(): { most: number; least: number } {
     const { most, least } = this.#existingBounds();
     const held = this.#existing - this.#quantity;
@@ -185,7 +211,7 @@ class Replay {
     return { most: most - held + this.#returns.total, least: least - held + returned };
   }
 
-  /** Bounds of the units that exist, held ones included. */
+  /** The highest and lowest possible number of available plus held units. */
   #existingBounds(): { most: number; least: number } {
     return {
       most: this.#existing + this.#sells.total - this.#bought + this.#added,
@@ -198,8 +224,8 @@ class Replay {
   }
 
   /**
-   * A refusal for stock must be justified by the possible stock. If the refusal reports the stock, `valueFault` checks
-   * it instead.
+   * Checks that a refusal for too little or too much stock is justified by some possible stock. If the refusal reports
+   * the available units, `valueFault` checks that number.
    */
   refusalFault(operation: Operation): Fault | undefined {
     if (operation.status !== 409) return undefined;
@@ -221,7 +247,10 @@ class Replay {
     return { rule: "quantity-limit", message };
   }
 
-  /** A refusal for exceeding the maximum stock reveals how many units exist. This checks that number. */
+  /**
+   * A refusal for exceeding the maximum stock reports how many more units fit. This checks that figure against the
+   * possible total of available and held units.
+   */
   #existingFault(operation: Operation): string | undefined {
     const room = operation.value?.quantity;
     const { maxQuantity } = this.#rules;
@@ -234,7 +263,10 @@ class Replay {
       : `the refusal reports room for ${room}, although between ${least} and ${most} units exist`;
   }
 
-  /** What is wrong with the values that an answer shows. Remembers what it proves about unknown outcomes. */
+  /**
+   * Checks the price, quantity and volume that an answer shows, and returns the violation, if any. Also records what
+   * the answer proves about writes with unknown outcome.
+   */
   valueFault(operation: Operation): Fault | undefined {
     const { value = {} } = operation;
     const fault = this.#isAnotherPrice(value.priceMinor)
@@ -281,7 +313,7 @@ class Replay {
       return `quantity ${quantity} and volume ${volume ?? "unknown"}, but the orders and holds imply ${this.#quantity} and ${this.#volume}, plus ${before} to ${this.#returns.total} units of expired holds`;
     const isSame = last.returned === this.#returned;
     const fault = isSame ? this.#positionFault(operation) : undefined;
-    // Only a read shows at which position the units came back.
+    // The expiry changed the item. A read reports the position of that change; other answers leave it unknown.
     if (!isSame) this.#changed = operation.op === "read" ? positionOf(operation) : undefined;
     this.#returned = first.returned;
     this.#bought = Math.min(...solutions.map(({ bought }) => bought));
@@ -290,7 +322,7 @@ class Replay {
     return fault;
   }
 
-  /** All holds that may have expired have done so. From here on their units are part of the known stock. */
+  /** Called once all holds that could have expired are known to have expired. Adds their units to the known stock. */
   #settleReturns(): void {
     this.#quantity += this.#returns.total;
     this.#expiring.clear();

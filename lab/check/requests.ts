@@ -1,20 +1,23 @@
 /**
- * Merges the lines of a history that are about the same order, cancellation or change, and finds answers that
- * contradict each other, whatever the order of events. Both checkers start from this.
+ * Merges the retries of each order, cancellation or change in a history into one write, and finds answers that
+ * contradict each other whatever the sequence of events. Both checkers start from the result.
  */
 import { isDeepStrictEqual } from "node:util";
 import { differ, endOf, isWrite, type Operation, placesOrder, type Recording, sharesOf } from "./history.ts";
 import type { Rule, Violation } from "./verdict.ts";
 
-/** An order, cancellation or change, from all lines with its key. */
+/** One order, cancellation or change, merged from all history lines with its idempotency key. */
 export interface Write {
-  /** The first line that reported the outcome; while that is unknown, the line that began first. */
+  /** The first history line that reported the outcome or, if none did, the attempt that began first. */
   operation: Operation;
-  /** The earliest start of any line: a lower bound for the moment when it took effect. */
+  /** The earliest start of any attempt. The write cannot have taken effect before this time. */
   start: number;
-  /** The earliest end of a line that reported the outcome: an upper bound. */
+  /** The earliest end of an attempt that reported the outcome. The write was decided by this time. */
   end: number;
-  /** `unknown`: it may take effect at any time after its start, or never. `nothing`: it certainly had no effect. */
+  /**
+   * `unknown` means that the write may take effect at any time after its start, or never. `nothing` means that it was
+   * rejected before the market decided it, and had no effect.
+   */
   outcome: "done" | "refused" | "unknown" | "nothing";
 }
 
@@ -33,7 +36,10 @@ export interface Requests {
   readonly contradictions: readonly Contradiction[];
 }
 
-/** The market stores a 200 or 409 under the idempotency key. Below 500, other statuses only concern one attempt. */
+/**
+ * Classifies a write by its HTTP status. The market stores a 200 or a 409 as the final reply for the idempotency key.
+ * Any other status below 500 means only that this attempt had no effect.
+ */
 function outcomeOf({ status }: Operation): Write["outcome"] {
   if (status === 200) return "done";
   if (status === 409) return "refused";
@@ -41,14 +47,17 @@ function outcomeOf({ status }: Operation): Write["outcome"] {
 }
 
 /**
- * The position at which an order was placed. A cancellation, and a query that shows a cancelled order, report that of
- * the cancellation instead.
+ * The log position at which an order was placed. Returns `undefined` for a cancellation, and for a query that shows a
+ * cancelled order, because these report the position of the cancellation.
  */
 export function orderPosition({ op, cancelled, position }: Operation): number | undefined {
   return op === "cancel" || cancelled === true ? undefined : (position ?? undefined);
 }
 
-/** The first fact about an order or change that two lines report differently. Facts that one line lacks do not count. */
+/**
+ * Names the first field that two history lines about the same write report differently, or returns `undefined`. Fields
+ * that either line lacks are ignored.
+ */
 export function differentFact(a: Operation, b: Operation): string | undefined {
   if (a.status === 200 && differ(a.number, b.number)) return "number";
   const [sharesOfA, sharesOfB] = [sharesOf(a), sharesOf(b)];
@@ -81,7 +90,7 @@ export function readRequests({ operations }: Recording): Requests {
       if (op === "cancel")
         report("cancelled-twice", `order ${number} was cancelled twice`, [other, operation]);
       else report("duplicate-number", `two orders have the number ${number}`, [other, operation]);
-      // Only the first of these writes counts, so that one violation does not cause further reports.
+      // Ignore the duplicate from here on, so that one violation does not cause further reports.
       write.outcome = "nothing";
     } else if (op === "cancel") cancellations.set(number, operation);
     else orders.set(number, write);
@@ -159,7 +168,7 @@ function compareOutcomes(write: Write, line: Operation, report: Report): void {
   }
 }
 
-/** Compare a query or cancellation with the order that it is about. */
+/** Reports a violation if a query or a cancellation describes an order differently from the order's own answer. */
 function compareWithOrder(order: Write, operation: Operation, report: Report): void {
   if (operation.op === "query") order.end = Math.min(order.end, endOf(operation));
   const fact = differentFact(order.operation, operation);

@@ -3,7 +3,10 @@ import { Readable } from "node:stream";
 import { test } from "node:test";
 import { formatVerdict, type VerifyResult, verifyHistory } from "./main.ts";
 
-/** One sequential step of a client on an item with 10 units. A `restock` is not recorded, but uses a log position. */
+/**
+ * One step of a single client on an item that starts with 10 units. A `restock` step is left out of the history, but
+ * takes up a log position.
+ */
 type Step = `${"buy" | "sell" | "read" | "refused" | "unknown"} ${number}` | "restock";
 
 const toTen = { when: 0, to: 10 };
@@ -37,19 +40,19 @@ const cases: readonly (readonly [string, VerifyResult["kind"], readonly Step[]])
     "ok",
     ["buy 10", "read 0", "refused 1", "restock", "read 10", "buy 4", "read 6"],
   ],
-  ["nobody looks between restocks", "ok", ["buy 10", "restock", "buy 10", "restock", "buy 3"]],
-  ["the last restock is only read", "ok", ["buy 10", "restock", "read 10"]],
+  ["no client reads the item between restocks", "ok", ["buy 10", "restock", "buy 10", "restock", "buy 3"]],
+  ["only a read reveals the last restock", "ok", ["buy 10", "restock", "read 10"]],
   ["the last restock has not come yet", "ok", ["buy 10", "read 0"]],
   ["more is sold than is left", "illegal", ["buy 7", "buy 4"]],
   ["more is sold than a restock brought", "illegal", ["buy 10", "restock", "buy 7", "buy 4"]],
   ["an item is refilled before it is sold out", "illegal", ["buy 7", "restock", "read 10"]],
-  ["a restock brings another amount", "illegal", ["buy 10", "restock", "read 9"]],
+  ["a restock brings the wrong number of units", "illegal", ["buy 10", "restock", "read 9"]],
   ["a restock is undone", "illegal", ["buy 10", "restock", "read 10", "restock", "read 0"]],
   ["an order is refused after a restock", "illegal", ["buy 10", "restock", "read 10", "refused 1"]],
 ];
 
 for (const [what, kind, steps] of cases) {
-  test(`with a restock rule, the verdict is ${kind} for: ${what}`, async () => {
+  test(`if the market restocks sold-out items, the checkers' verdict is ${kind} when ${what}`, async () => {
     for (const positions of [true, false]) {
       const result = await verify(steps, toTen, positions);
       const text = formatVerdict(result);
@@ -59,7 +62,7 @@ for (const [what, kind, steps] of cases) {
   });
 }
 
-test("a restock is a violation if the header has no restock rule", async () => {
+test("stock that reappears after selling out is a violation if the history's header declares no automatic restocks", async () => {
   assert.equal((await verify(["buy 10", "restock", "read 10"], undefined)).kind, "illegal");
 });
 
@@ -73,7 +76,7 @@ test("if restocks cannot be inferred from the orders, the verdict lists the item
     assert.match(formatVerdict(await verify(steps, rule)), /^ok: .*values exact except .*: tux\n/);
 });
 
-test("a malformed restock rule is reported as an invalid line", async () => {
+test('a malformed "restock" field in a history\'s header is reported as an error in line 1', async () => {
   for (const rule of [null, 7, { when: 0 }, { when: 5, to: 5 }])
     assert.match(formatVerdict(await verify(["buy 1"], rule)), /^line 1: "restock" needs/m);
 });

@@ -1,11 +1,11 @@
 /**
- * Histories of a market that refills items by itself. Their header has the restock rule: with
- * `"rules":{"restock":{"when":0,"to":100}}`, an item that has `when` units or fewer may be filled up to `to` at any
- * time. No client sees a restock, so it is missing even from a complete history.
+ * Prepares the history of a market that restocks items automatically for the checkers. The header declares the restock
+ * rule: with `"rules":{"restock":{"when":0,"to":100}}`, an item that has `when` units or fewer may be filled up to `to`
+ * at any time. No client requests a restock, so restocks are missing even from a complete history.
  *
- * The values of an item that cannot have run so low are checked exactly, as without the rule. For other items, restocks
- * are inferred from the orders if possible. Inferred restocks have times but no positions, so only the search can use
- * them. If they cannot be inferred, the item is checked as in a history that is not complete.
+ * An item whose stock can never have fallen to `when` is checked exactly, as without the rule. For other items,
+ * restocks are inferred from the orders if possible. Inferred restocks have times but no positions, so only the
+ * linearizability search can use them. If they cannot be inferred, the item is checked as in an incomplete history.
  */
 import {
   type HistoryHeader,
@@ -31,13 +31,15 @@ interface RestockingHeader extends HistoryHeader {
 interface CheckedHistories {
   readonly byPosition: Recording;
   readonly searched: Recording;
-  /** Items whose values the search cannot check exactly. */
+  /**
+   * Items whose restocks could not be inferred, so that the linearizability search cannot check their values exactly.
+   */
   readonly unexplained: readonly string[];
-  /** Items whose values the checker of positions cannot check exactly. */
+  /** Items that may have been restocked, so that the position-based checker cannot check their values exactly. */
   readonly restocked: readonly string[];
 }
 
-/** What is wrong with the header's rule, if anything. */
+/** Validates the header's restock rule. Returns an error message, or `undefined` if the rule is valid or absent. */
 export function restockFault({ rules: { restock } = {} }: RestockingHeader): string | undefined {
   if (restock === undefined) return undefined;
   const { when, to } = { ...restock };
@@ -66,7 +68,7 @@ export function accountForRestocks(history: Recording): CheckedHistories {
     const least = writes.reduce((units, write) => units + Math.min(0, unitsFor(item, write)), quantity);
     if (least > restock.when) continue;
     restocked.push(item);
-    // With a threshold above 0, a restock may come before or after the next order.
+    // Restocks can be inferred only at a threshold of 0. Above 0, a restock may come before or after the next order.
     if (restock.when > 0 || !writes.every(isPurchase)) unexplained.push(item);
     else {
       for (const [start, end = last] of soldOutTimes(beginning, writes, restock.to))
@@ -109,15 +111,16 @@ function unitsFor(item: string, write: Operation): number {
 }
 
 /**
- * Yields each interval in which the item was sold out: from the start of the purchase that took the last unit to the
- * end of the next purchase, if any. No restock is inferred after an oversale, so the search detects the oversale.
+ * Yields each interval in which the item was sold out and a restock may have happened: from the start of the purchase
+ * that took the last unit to the end of the next purchase, if any. If the stock goes below zero, no restock is
+ * inferred, so that the linearizability search detects the overselling.
  */
 function* soldOutTimes(
   { item, quantity }: InitialItem,
   purchases: readonly Operation[],
   to: number,
 ): Generator<readonly [start: number, end: number | undefined], void> {
-  // A repeated request has the number of its first answer.
+  // Retries of one purchase share its order number, so each number is counted once.
   const byNumber = Map.groupBy(purchases, ({ number = 0 }) => number);
   let [left, since] = [quantity, 0];
   for (const [, answers] of [...byNumber].sort(([a], [b]) => a - b)) {

@@ -1,23 +1,22 @@
 /**
- * The search for a valid order of one item's operations: the algorithm of Wing and Gong ("Testing and verifying
- * concurrent objects", 1993) with Lowe's cache of configurations that led nowhere ("Testing for linearizability",
- * 2017).
+ * The linearizability search for one item: the algorithm of Wing and Gong ("Testing and verifying concurrent objects",
+ * 1993) with Lowe's cache of configurations that led nowhere ("Testing for linearizability", 2017).
  *
- * A configuration is the set of placed operations and the resulting state. The set is stored as the operations that
- * may come next and the first one behind them. So its size depends on the concurrency, not on the length of the
- * history. At moments without concurrent operations only the possible states remain, so that a long history splits
- * into short ones automatically.
+ * A configuration is the set of linearized operations and the resulting state. The set is stored as the *open*
+ * operations, which may come next, and the index of the first operation after them. So its size depends on the
+ * concurrency, not on the length of the history. At moments without concurrent operations, configurations differ only
+ * in their state, so a long history splits into short ones automatically.
  *
  * Three rules reduce the search without losing solutions:
- * - an observation that fits the state changes nothing, so it is placed at once: later it can only be harder;
- * - a configuration is given up when an open operation has become impossible in every later state;
- * - an order with unknown outcome, or the expiry of a hold, is placed only right before an operation that is impossible
- *   without it, or that begins after the expiry was reported.
+ * - an observation that matches the state is linearized at once, since it changes nothing and waiting cannot help;
+ * - a configuration is abandoned when an open operation has become impossible in every later state;
+ * - an order with unknown outcome, or the expiry of a hold, is linearized only right before an operation that is
+ *   impossible without it, or that begins after the expiry was reported.
  */
 import type { Operation } from "./history.ts";
 import { type ItemAction, type ItemState, isTooLate, step } from "./item-model.ts";
 
-/** An operation that took effect at one moment in [start, end]. */
+/** An operation that the search must linearize at one moment in [start, end], with its action on the item. */
 export interface Task {
   /** The task's index in the list of all tasks. */
   readonly index: number;
@@ -28,8 +27,8 @@ export interface Task {
 }
 
 /**
- * Orders with unknown outcome that differ only in their starts. If one of them is needed, the earliest one is
- * sufficient. So they are used in that order, and only their number matters.
+ * A group of orders with unknown outcome that differ only in their start times. If the search needs one of them, the
+ * earliest will do. So it uses them by start time, and only tracks how many it has used.
  */
 export interface Shape {
   /** The units that each of these orders adds to the stock, negative if it removes units. */
@@ -40,7 +39,7 @@ export interface Shape {
 
 export interface ItemTasks {
   readonly name: string;
-  /** Whether values are checked exactly. */
+  /** Whether the item's initial state and all its changes are known, so that quantities and prices can be checked. */
   readonly isExact: boolean;
   readonly initial: ItemState;
   /** The tasks, sorted by start time. */
@@ -57,33 +56,39 @@ interface Step {
 
 interface StateBeforeOptionalStep {
   readonly state: ItemState;
-  /** The latest time of the last step. An operation that begins later may follow even if it did not need that step. */
+  /**
+   * The latest time at which the optional step (an expiry, or an order with unknown outcome) can have happened. An
+   * operation that begins later may follow that step even if it is also possible without it.
+   */
   readonly until: number;
 }
 
 interface Configuration {
   readonly state: ItemState;
-  /** Tasks that may come next: open ones that began before any open one ended. */
+  /** The tasks that may be linearized next: each began before any other remaining task ended. */
   readonly open: readonly Task[];
-  /** The index of the first task after the open tasks. */
+  /** The index of the first task that is neither linearized nor in `open`. */
   readonly next: number;
   readonly last: Step | undefined;
   /** The state before the last step, if that step was an order with unknown outcome or an expiry. */
   readonly unaided: StateBeforeOptionalStep | undefined;
-  /** Whether the open tasks have been tried: only orders with unknown outcome and expiries are left. */
+  /**
+   * Whether the search has already expanded this configuration by its open tasks, so that only orders with unknown
+   * outcome and expiries remain to be tried.
+   */
   readonly isTried: boolean;
 }
 
-/** The longest valid order that was found. */
+/** The longest valid sequence of operations that a failed search found, and why it cannot be extended. */
 export interface DeadEnd {
   /** The number of linearized operations. */
   readonly placed: number;
   /** The last few linearized operations, in order. */
   readonly last: readonly Step[];
   readonly state: ItemState;
-  /** The operation that must be placed next, but cannot. */
+  /** The operation that must be linearized next, but is impossible in `state`. */
   readonly stuck: Operation;
-  /** Other open operations at that point. */
+  /** The other operations that could have come next by their times. */
   readonly open: readonly Operation[];
 }
 
@@ -94,7 +99,10 @@ export type SearchResult =
 
 /** The maximum number of linearized operations that an explanation lists. */
 const stepsListedMax = 6;
-/** A configuration has a count for each shape. This many counts take as much memory as the rest of the configuration. */
+/**
+ * For the memory limit: a configuration holds one counter per `Shape`, and this many counters take as much memory as
+ * all its other fields.
+ */
 const shapesPerConfiguration = 16;
 
 export function search(item: ItemTasks, configurationsMax: number): SearchResult {
@@ -132,7 +140,10 @@ function keyOf({ state, open, next }: Configuration): string {
 
 const isExpiry = ({ act }: Task): boolean => act.kind === "expired";
 
-/** The configurations after each of the open tasks that is possible now, without expiries. */
+/**
+ * Returns one successor configuration for each open task that is possible in the current state. Expiries are left to
+ * `successorsByExpiry`.
+ */
 function successorsByTask({ tasks }: ItemTasks, one: Configuration): Configuration[] {
   const { state, open, unaided, last: previous } = one;
   return open.flatMap((task) => {
@@ -147,7 +158,7 @@ function successorsByTask({ tasks }: ItemTasks, one: Configuration): Configurati
   });
 }
 
-/** The configurations after the expiry of a hold that has been made. */
+/** Returns one successor configuration for each open expiry whose hold has already been linearized. */
 function successorsByExpiry({ tasks }: ItemTasks, one: Configuration): Configuration[] {
   const { state, open, last: previous } = one;
   return open.filter(isExpiry).flatMap((task) => {
@@ -172,7 +183,10 @@ function successorsByExpiry({ tasks }: ItemTasks, one: Configuration): Configura
   });
 }
 
-/** The configurations after an order with unknown outcome, one of each shape. */
+/**
+ * Returns one successor configuration for each `Shape`, in which the next of its orders with unknown outcome takes
+ * effect.
+ */
 function successorsByUnknownOrder({ tasks, shapes }: ItemTasks, one: Configuration): Configuration[] {
   const { state, open, last: previous } = one;
   const deadline = Math.min(...open.map(({ end }) => end));
@@ -198,7 +212,7 @@ function successorsByUnknownOrder({ tasks, shapes }: ItemTasks, one: Configurati
 
 const linearizedCount = ({ next, open }: Configuration): number => next - open.length;
 
-/** Adds the tasks that may now come next, and linearizes the observations that match the state. */
+/** Opens the tasks that may now come next, and at once linearizes every observation that matches the state. */
 function linearizeObservations(tasks: readonly Task[], configuration: Configuration): Configuration {
   const { state } = configuration;
   let { open, next, last, unaided } = configuration;
@@ -226,7 +240,10 @@ function linearizeObservations(tasks: readonly Task[], configuration: Configurat
   return { ...configuration, open, next, last, unaided };
 }
 
-/** Returns the configurations with the most placed operations first, and of these the one that was added first. */
+/**
+ * A priority queue of search configurations: the one with the most linearized operations comes first, and ties are
+ * first in, first out.
+ */
 class Queue {
   readonly #levels = new Map<number, { readonly added: Configuration[]; taken: number }>();
   #highest = 0;

@@ -1,4 +1,7 @@
-/** A part of the market that cannot be split by item, with a model of its own. Both checkers judge it as a whole. */
+/**
+ * A *sequential object* is a group of items that one request can change together, so that their history cannot be
+ * checked item by item. It has a model of its own, and both checkers check it as a whole.
+ */
 import { endOf, isWrite, type Operation } from "./history.ts";
 import type { Requests } from "./requests.ts";
 
@@ -17,13 +20,15 @@ export interface SequentialObject<State = unknown> {
   has(operation: Operation): boolean;
   /** The state after the call, or why its answer is impossible. */
   step(state: State, call: Call): { readonly state: State } | { readonly fault: string };
-  /** The states after one event that needs no request, and may have happened by this time. */
+  /** Returns every state that can result from one event without a request, such as a hold's expiry, by `time`. */
   unrequested(state: State, time: number): readonly State[];
-  /** Returns a key that is equal for states that allow the same answers. */
+  /**
+   * Returns a string that identifies the state for deduplication: states with the same string allow the same answers.
+   */
   keyOf(state: State): string;
 }
 
-/** A read or a refusal: it changes nothing. */
+/** Whether the call is a read or a refused write, and so changes nothing. */
 export const isObservation = ({ operation }: Call): boolean =>
   !isWrite(operation) || operation.status !== 200;
 

@@ -9,13 +9,13 @@
  */
 import { endOf, type Operation, type OrderedLine, type Recording, splitListRows } from "./history.ts";
 
-/** Width of the diagram. */
+/** The width of the timeline's bars area, in terminal columns. */
 const timelineColumns = 72;
-/** How many characters of a hold's id are shown. */
+/** How many leading characters of a hold's id the timeline's legend shows. */
 const holdCharacters = 8;
 /** The maximum number of concurrent operations that are drawn beside the contradicting ones. */
 const neighboursMax = 10;
-/** The maximum number of rows of a list that are shown. */
+/** The most rows of a "list" operation that the timeline's legend shows. */
 const rowsMax = 3;
 
 interface DiagramEntry {
@@ -23,13 +23,18 @@ interface DiagramEntry {
   readonly culprit: boolean;
 }
 
-/** The words of a diagram: what a row is called, and how the legend describes an operation. */
+/**
+ * Custom text for a timeline: the label of its rows (by default "client"), and how its legend describes an operation.
+ */
 interface Wording {
   readonly rowName: string;
   readonly describe: (operation: Operation) => string;
 }
 
-/** Without `wording`, the legend has the history's own fields and times. */
+/**
+ * Draws the contradicting operations (`culprits`) and their neighbours as a text timeline with a legend. Without
+ * `wording`, the legend shows each operation's recorded fields and times.
+ */
 export function timeline(history: Recording, culprits: readonly Operation[], wording?: Wording): string {
   const finite = culprits.map(({ end }) => end).filter((end) => end !== null);
   const from = Math.min(...culprits.map(({ start }) => start));
@@ -37,7 +42,7 @@ export function timeline(history: Recording, culprits: readonly Operation[], wor
   const drawn: DiagramEntry[] = culprits.map((operation) => ({ operation, culprit: true }));
   for (const operation of neighbours(history, culprits, from, to)) drawn.push({ operation, culprit: false });
   drawn.sort((a, b) => a.operation.start - b.operation.start);
-  // An operation with unknown outcome may have begun long before; it is cut off at the left.
+  // An operation with unknown outcome may have begun long before the others, so its bar is cut off at the left edge.
   const left = Math.max(
     Math.min(...drawn.map(({ operation }) => operation.start)),
     Math.floor(from - (to - from) / 4),
@@ -51,8 +56,8 @@ export function timeline(history: Recording, culprits: readonly Operation[], wor
 }
 
 /**
- * Operations on the same items that overlap the contradicting ones in time. Those that end last come first, those
- * without an end last.
+ * Returns operations on the same items that overlap the contradicting ones in time, by descending end time. Unanswered
+ * operations come last.
  */
 function neighbours(
   { operations }: Recording,
@@ -75,7 +80,7 @@ function neighbours(
 /** Labels operations from A to Z, then from a to z. */
 const letter = (index: number): string => String.fromCharCode((index < 26 ? 65 : 97) + (index % 26));
 
-/** One row for each client, or several if its operations overlap. */
+/** Draws the timeline's bars: one text row for each client, or several if the client's operations overlap. */
 function rows(drawn: readonly DiagramEntry[], left: number, right: number, rowName = "client"): string[] {
   const column = (time: number): number =>
     right === left ? 0 : Math.round(((time - left) / (right - left)) * (timelineColumns - 1));
@@ -111,7 +116,7 @@ function legendText(operation: Operation, index: number, all: readonly DiagramEn
   return `${describeOperation(operation)}${repeated} [${start} … ${end ?? "never"}]`;
 }
 
-/** Each field that is present, as its name and its value. */
+/** Formats each defined field of an object as "name value". */
 export function describeFields(fields: object = {}): string[] {
   return Object.entries(fields).flatMap(([name, value]) => (value === undefined ? [] : `${name} ${value}`));
 }
@@ -122,7 +127,7 @@ function describeLine({ item, quantity, priceMinor, limitMinor }: OrderedLine): 
   return `${item} ${quantity}${limit}${price}`;
 }
 
-/** An operation's request and answer in one line. */
+/** Formats an operation's request and answer as one line of text. */
 export function describeOperation(operation: Operation): string {
   const { op, item, side, quantity, delta, priceMinor, number, position, status, cancelled, value, lines } =
     operation;

@@ -1,8 +1,9 @@
 /**
- * The value rules: compare each item's writes, ordered by position, with what clients saw of the item.
+ * Checks the quantities, volumes and prices that clients saw of each item against the item's writes, sorted by log
+ * position.
  *
- * In any history: a position has one value, and between two reads the volume rises at least by the known orders
- * between them. A complete history is replayed exactly (replay.ts).
+ * In any history, an item has one value at each position, and between two reads its volume rises at least by the known
+ * orders between them. A complete history is also replayed exactly (replay.ts).
  *
  * This is the checker's own model of a market; it shares no code with the service.
  */
@@ -35,8 +36,8 @@ export function checkValues(
 }
 
 /**
- * Checks three rules: an item has one value per position; a read at an order's position shows its price; a read's
- * position is not that of another item's order.
+ * Checks three rules: all answers at one log position show the same values of the item; a read at an order's position
+ * shows that order's price; and a read never reports the position of an order for another item.
  */
 function checkSamePosition(
   { name, effects, unknown, shown }: ItemHistory,
@@ -44,7 +45,8 @@ function checkSamePosition(
   isComplete: boolean,
   findings: Findings,
 ): void {
-  // An order that only a query reports may be an unrecorded or unanswered confirmation, at the price of its hold.
+  // An order that is known only from a query may come from an unrecorded or unanswered confirmation of a hold, and then
+  // has the hold's price.
   const isConfirmed = !isComplete || unknown.some(({ operation }) => operation.op === "confirm-hold");
   let previous: Operation | undefined;
   let read: Operation | undefined;
@@ -80,11 +82,18 @@ function checkSamePosition(
   }
 }
 
-/** A cancellation reports the price of its order, and a confirmation or release that of its hold, not the current one. */
+/**
+ * Whether the price in the operation's answer is the item's current price. A cancellation reports its order's price,
+ * and a confirmation or release reports its hold's. A query may too, if `isConfirmed` says that its order may come from
+ * a hold.
+ */
 const reportsCurrentPrice = ({ op }: Operation, isConfirmed: boolean): boolean =>
   !["cancel", "confirm-hold", "release-hold", ...(isConfirmed ? ["query"] : [])].includes(op);
 
-/** In an incomplete history: between two reads the volume rises at least by the known orders. */
+/**
+ * For incomplete histories: checks that between two reads the item's traded volume rises by at least the units of the
+ * known orders.
+ */
 function checkVolumes({ name, effects, shown }: ItemHistory, findings: Findings): void {
   const passed = new Cursor(effects);
   let previous: Operation | undefined;

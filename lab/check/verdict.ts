@@ -1,7 +1,7 @@
-/** The rules of the checkers by name, and their violations. */
+/** The rules that the history checkers enforce, and the types in which they report violations and verdicts. */
 import type { Operation, Recording } from "./history.ts";
 
-/** Each rule with its requirement. */
+/** Maps the name of each checker rule to its requirement, which is printed with a violation. */
 export const rules = {
   "duplicate-number": "two different orders never have the same number",
   "duplicate-position": "two different orders, cancellations or changes never have the same position",
@@ -70,7 +70,7 @@ export type Verdict =
 /** The maximum number of violations per rule that are described in full. Further ones are only counted. */
 const violationsPerRuleMax = 10;
 
-/** Collects violations, a limited number for each rule. */
+/** Collects a checker's violations. It counts all of them, but keeps only the first few for each checker rule. */
 export class Findings {
   readonly violations: Violation[] = [];
   total = 0;
@@ -88,7 +88,7 @@ export class Findings {
   }
 }
 
-/** How many operations there are of each kind. */
+/** Counts a history's operations by kind, for the summary of a verdict. */
 export function countOf({ header, operations }: Recording) {
   const items = new Set<string>();
   const counts = new Map<Operation["op"], number>();
@@ -112,9 +112,9 @@ export function countOf({ header, operations }: Recording) {
     queries: count("query"),
     lists: count("list"),
     cancellations: count("cancel"),
-    /** Counts changes of items and returns of units. */
+    /** The number of item changes plus the number of returns of ordered units. */
     changes: count("change") + count("return"),
-    /** Requests about holds, queries included. */
+    /** The number of operations on holds, including queries. */
     holds: operations.filter(({ op }) => op.endsWith("hold")).length,
     items: items.size,
     complete: header.complete,

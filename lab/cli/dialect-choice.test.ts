@@ -45,7 +45,10 @@ function stockServer(): Server {
   return (seen, body) => fakeSystems.asterix.answer(market, seen, body);
 }
 
-/** Starts a server that takes forms, confirms with a bare number and status 201, and sends numbers as text. */
+/**
+ * Returns the handler of a fake toy store with an unusual API: it takes orders as forms, confirms them with status 201
+ * and a bare number, and sends the stock as a string. `fault` makes it misbehave.
+ */
 function toyServer(errorStatus: number, fault?: "stale cache" | "false refusal" | "overselling"): Server {
   let stock = 30;
   const orders: object[] = [];
@@ -83,7 +86,7 @@ async function check(t: TestContext, mapping: object, server: Server) {
   return { report, verdict: (await verifyHistory(record)).kind };
 }
 
-test("the guide's `shop` and `verify` commands accept a correct server", async (t) => {
+test("the `shop` and `verify` commands printed in your-own-server.md succeed against a correct server", async (t) => {
   const url = await serve(t, stockServer());
   const local: Record<string, string> = { "mine.json": saved(example), "history.jsonl": record };
   let printed = "";
@@ -96,14 +99,14 @@ test("the guide's `shop` and `verify` commands accept a correct server", async (
   assert.match(printed, /^verified: every order.*\nnot checked: .*`bazaar verify` on the recording\n./m);
 });
 
-test("`shop` shows the reply of a server with a different API, and points to the guide", async (t) => {
+test("if a server's API is not the expected one, `shop` prints its reply and points to the guide on mapping files", async (t) => {
   const url = await serve(t, () => ({ status: 200, body: { stock: 5 } }));
   const { code, stderr } = await bazaar("shop", "--url", url);
   assert.equal(code, 4);
   assert.match(stderr, /answers, but not as expected: GET .* 200 \{"stock":5\}\n.*your-own-server\.md/);
 });
 
-test("without a dialect, `shop` also shows malformed replies that arrive during the run", async (t) => {
+test("without --dialect, the report of `shop` quotes the body of a malformed reply to an order", async (t) => {
   const service = await startFakeService({
     fault: ({ method }) => (method === "POST" ? { kind: "body", body: '{"id":\n7}' } : undefined),
   });
@@ -113,7 +116,7 @@ test("without a dialect, `shop` also shows malformed replies that arrive during 
     assert.match(text ?? "", /status 200: .*; the reply was \{"id": 7\}$/);
 });
 
-test("a mapping covers forms, numbers as text, and refusals with status 200 or 500", async (t) => {
+test("with a mapping file, `shop` can use a server that takes forms, sends numbers as strings, and refuses with status 200 or 500", async (t) => {
   const refused = [{ status: 500, reply: { error: { code: 404, message: "{reason}" } } }];
   for (const [status, reason] of [
     [200, "insufficient-stock"],
@@ -132,20 +135,20 @@ test("a mapping covers forms, numbers as text, and refusals with status 200 or 5
 });
 
 for (const fault of ["stale cache", "false refusal", "overselling"] as const) {
-  test(`verify finds a mapped server's ${fault}, even without order queries`, async (t) => {
+  test(`\`verify\` detects ${fault} in a server described by a mapping file, even if the server has no order queries`, async (t) => {
     const { report, verdict } = await check(t, { ...toys, query: undefined }, toyServer(200, fault));
     assert.deepEqual([verdict, report.everyOrderQueried], ["illegal", false]);
   });
 }
 
-test("an item of the mapping that the server lacks stops the run", async (t) => {
+test("`shop` fails if the mapping file lists an item for which the server answers 404", async (t) => {
   await assert.rejects(
     check(t, { ...example, items: ["FishCo", "NoCo"] }, stockServer()),
     /NoCo was answered with 404/,
   );
 });
 
-test("a UTF-16 mapping file is read, and requests use the spellings and types that it specifies", async () => {
+test("a mapping file in UTF-16 is accepted, and its request template is filled in with the configured values and JSON types", async () => {
   const order = {
     request: "POST /{type}?s={name}",
     json: { a: ["{quantity}", "{quantity:text}"], s: "{name}" },
@@ -159,7 +162,7 @@ test("a UTF-16 mapping file is read, and requests use the spellings and types th
   });
 });
 
-test("an invalid mapping is refused with the place and the cause", async () => {
+test("an invalid mapping file is refused with a message that names the wrong field and the problem", async () => {
   for (const [content, message] of [
     [null, /the file must be an object/],
     [{ ...example, order: undefined }, /order is missing/],

@@ -1,4 +1,7 @@
-/** Reads the value of `shop --dialect`: the name of a published system, or the path of a mapping file. */
+/**
+ * Interprets `shop --dialect`, which says what API the server speaks: either the name of a published system, or the
+ * path of a JSON mapping file that describes the API.
+ */
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { decodeTextFile, parseJsonText } from "../../src/cli/arguments/json-file.ts";

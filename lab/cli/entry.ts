@@ -1,4 +1,7 @@
-/** The lab's only entry point for the command line (src/cli/programs/load-lab.ts). Each function loads only what it needs. */
+/**
+ * The only module of lab/ that the command line imports (see src/cli/programs/load-lab.ts). Each function loads only
+ * the code that it needs.
+ */
 import type { SubcommandProgram } from "../../src/cli/arguments/subcommand-spec.ts";
 import { unreachable } from "../../src/lib/assert.ts";
 import { moduleUrl } from "../../src/lib/module-url.ts";
@@ -6,14 +9,17 @@ import type { CourseConfig } from "../../src/protocol/course.ts";
 import type { ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
 import type * as consoleLab from "../console/lab.ts";
 
-/** Loads the program of a subcommand in src/cli/arguments/lab-subcommands.ts. */
+/** Loads the implementation of one of the subcommands that src/cli/arguments/lab-subcommands.ts declares. */
 export const loadProgram = (subcommand: string): Promise<SubcommandProgram> =>
   import(moduleUrl(`./subcommands/${subcommand}.ts`, import.meta.url).href);
 
-/** Loads the faults, shoppers and checkers of `console --lab`. */
+/** Loads the code behind `console --lab`: fault injection, simulated shoppers and history checkers. */
 export const loadConsole = (): Promise<typeof consoleLab> => import("../console/lab.ts");
 
-/** Starts one process of the published protocol. */
+/**
+ * Starts an order replica, catalog or front-end that runs the course assignment's published replication protocol
+ * (lab/course) instead of Raft.
+ */
 export async function startCourse(config: CourseConfig, host: ProcessHost): Promise<RunningProcess> {
   const course = await import("../course/processes.ts");
   switch (config.role) {

@@ -7,7 +7,10 @@ import type { FaultRequest } from "../../src/ui/model/faults.ts";
 import { processesNamed, quorumStatusOf } from "../../src/ui/model/majority.ts";
 import { eventually } from "../harness/wait.ts";
 
-/** The control requests that the page may send. None of them stops the market or changes its membership. */
+/**
+ * The supervisor requests that the console's web page may send. None of them stops the market or changes its
+ * membership.
+ */
 const allowedRequests: ReadonlySet<ControlRequest["verb"]> = new Set([
   "kill",
   "start",
@@ -24,8 +27,8 @@ async function carryOut(directory: string, request: ControlRequest): Promise<str
 }
 
 /**
- * Kill an order replica, delete its directory, and start it again: it recovers from the others. `meanwhile` runs before
- * the start.
+ * Simulates the loss of a disk: kills the order replica named `given`, deletes its directory, and starts it again, so
+ * that it recovers from the other replicas. `meanwhile` runs while the replica is down.
  */
 export async function loseDisk(
   directory: string,
@@ -38,7 +41,7 @@ export async function loseDisk(
   if (row === undefined || row.role !== "order" || others.length > 0)
     throw new Error("Choose one order replica.");
   const { replicas, connected } = quorumStatusOf(cluster);
-  // With a second replica away, the group could not recover by itself, and orders could be lost.
+  // If another replica were down as well, the cluster could not recover by itself, and orders could be lost.
   if (replicas < 3 || connected < replicas)
     throw new Error("Heal everything first: a disk can be lost safely only while all replicas work.");
   await ask(directory, { verb: "kill", name: row.name, stayDown: true });
@@ -62,7 +65,10 @@ async function healAll(directory: string): Promise<string> {
   return "Everything is healed.";
 }
 
-/** Injects the fault that the page has requested in `given`. Returns a description of what was done. */
+/**
+ * Injects the fault that the console's web page has requested; `given` is the unvalidated request body. Returns a
+ * description of what was done.
+ */
 export async function causeFault(directory: string, given: unknown): Promise<string> {
   const fault = given as FaultRequest | undefined;
   if (fault?.verb === "heal-all") return await healAll(directory);

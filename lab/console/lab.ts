@@ -1,4 +1,7 @@
-/** What `bazaar console --lab` adds to the console: faults, lessons, and shoppers with a verdict on each promise. */
+/**
+ * The features that `bazaar console --lab` adds to the web console: fault injection, lessons, and simulated shoppers
+ * whose observations are checked against each of Bazaar's promises.
+ */
 import type { Frame } from "../../src/ui/model/frames.ts";
 import { lessons } from "../lessons/lessons.ts";
 import { causeFault } from "./faults.ts";
@@ -6,17 +9,17 @@ import { attack } from "./lesson-attacks.ts";
 import { lessonProgress } from "./lesson-progress.ts";
 import { type ShopperOptions, Shoppers } from "./shoppers.ts";
 
-/** The maximum shopping rate, in rounds per second. The console is not meant for benchmarks. */
+/** The most shopping iterations per second that the console lets a user request. It is not meant for benchmarks. */
 const rateMax = 200;
 
 export interface Lab {
-  /** Answers a request of the page. */
+  /** Handles a request from the console's web page: inject a fault, set the shoppers' rate, or list or run lessons. */
   request(path: string, body: unknown): Promise<unknown>;
-  /** Call this with every status frame of the market. */
+  /** The console calls this with every status update of the market. */
   observe(frame: Frame): void;
 }
 
-/** `directory`: the data directory of the running market. */
+/** Creates the console's lab features for the running market whose data directory is `directory`. */
 export function openLab(directory: string, options: ShopperOptions): Lab {
   const shoppers = new Shoppers(options);
   let isAttacking = false;

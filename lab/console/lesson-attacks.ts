@@ -11,11 +11,11 @@ export interface AttackedMarket {
   readonly directory: string;
   readonly url: string;
   readonly token: string | undefined;
-  /** The path of the market's items in its API. */
+  /** The path segment under /api/ at which this market serves its items, such as "stocks". */
   readonly resource: string;
 }
 
-/** The commands of the lessons, for one market. */
+/** Performs the individual steps of a lesson on a running market: orders, look-ups and injected faults. */
 class Attacker {
   readonly #market: AttackedMarket;
   readonly #reference: string;
@@ -32,13 +32,13 @@ class Attacker {
     return await call(`${url}/api/${path}`, { ...sent, ...(token !== undefined && { token }) });
   }
 
-  /** Orders one unit, marked as belonging to the lesson. */
+  /** Orders one unit. The order's `reference` names the lesson, so that the lesson's check can find it. */
   async order(key: string = randomUUID(), name?: string): Promise<Answer> {
     const body = { name: name ?? this.#item, quantity: 1, reference: this.#reference };
     return await this.#send("orders", body, key);
   }
 
-  /** Choose an item to order, while the market still answers. */
+  /** Chooses the item that the lesson will order. Call it before injecting faults, while the market still answers. */
   async prepare(): Promise<void> {
     const { items } = await spareItems(this.#market);
     const found = items.find(({ quantity, maxPerCustomer }) => quantity > 10 && maxPerCustomer === undefined);
@@ -49,7 +49,7 @@ class Attacker {
     this.#item = found.name;
   }
 
-  /** Add an item with ten units, and return its name. */
+  /** Creates a new "Lifeboat" item with ten units for the lesson to sell out, and returns its name. */
   async addBoat(): Promise<string> {
     const name = `Lifeboat ${randomUUID().slice(0, 4)}`;
     dataOf(await this.#send(this.#market.resource, { name, priceMinor: 500, quantity: 10 }));
@@ -89,7 +89,7 @@ class Attacker {
 
 const kill = (name: string, stayDown = false) => ({ verb: "kill", name, stayDown }) as const;
 
-/** One attack for each lesson, in the order of the lessons. */
+/** The script of orders and faults for each lesson, starting with lesson 1. */
 const attacks: readonly ((attacker: Attacker) => Promise<unknown>)[] = [
   async (attacker) => {
     await attacker.order();

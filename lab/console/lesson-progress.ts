@@ -1,4 +1,7 @@
-/** How far the reader has come with the lessons, by the same checks as `bazaar lesson`. */
+/**
+ * Reports to the web console which steps of each lesson the user has completed, using the same checks as `bazaar
+ * lesson`.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { LessonProgress } from "../../src/ui/model/lesson-progress.ts";
 import { gatherEvidence } from "../lessons/evidence.ts";
@@ -8,7 +11,10 @@ import { isMissing, progressOf } from "../lessons/progress.ts";
 const settledWithinMs = 20_000;
 const pollMs = 500;
 
-/** With `waits`, it first waits for the steps that the market takes by itself, such as an election. */
+/**
+ * Returns the progress of every lesson. If `waits` is true, it first waits for steps that the market takes by itself,
+ * such as an election.
+ */
 export async function lessonProgress(directory: string, waits: boolean): Promise<readonly LessonProgress[]> {
   const references = lessons.map((_, i) => `lesson-${i + 1}`);
   const until = performance.now() + settledWithinMs;

@@ -1,6 +1,7 @@
 /**
- * The items that shoppers and lessons may order. With the operator's token they would bypass a sale's queue and buy its
- * stock, and units that they sell back would be offered to the customers of a waiting list.
+ * Finds the items that the console's shoppers and lessons can order without disturbing real buyers. Items in a sale or
+ * with a waiting list are excluded: with the operator's token, the shoppers would bypass the sale's queue and buy its
+ * stock, and units that they sold back would be offered to the waiting customers.
  */
 import { BazaarClient } from "../../src/client/client.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
@@ -36,7 +37,7 @@ export async function spareItems({
       sales = await client.sales();
       for await (const { name } of client.eachWaitingListEntry()) awaited.add(name);
     } catch (error) {
-      // An older market has neither route.
+      // A market that runs an older release has no routes for sales and waiting lists, and answers 404.
       if (!(error instanceof ClientFailure && error.status === 404)) throw error;
     }
     const hasQueues = awaited.size > 0 || sales.some(({ status }) => status !== "ended");

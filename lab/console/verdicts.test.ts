@@ -21,14 +21,14 @@ const seen: Findings = {
 const broken = (changes: Partial<Findings>): readonly string[] =>
   verdictsOf({ ...seen, ...changes }).flatMap(({ name, verdict }) => (verdict === "broken" ? [name] : []));
 
-test("each guarantee's verdict depends only on the observations that concern it", () => {
+test("without violations no guarantee is broken, and a guarantee for which nothing was observed is marked as not judged", () => {
   const verdicts = Object.fromEntries(verdictsOf(seen).map(({ name, verdict }) => [name, verdict]));
   assert.equal(verdicts.durable, "holds");
   assert.equal(verdicts.honest, "not-judged", "no request has failed");
   assert.deepEqual(broken({}), []);
 });
 
-test("each violation marks the matching guarantee as broken, and includes its history", () => {
+test("each kind of violation marks only its own guarantee as broken, and the verdict includes the violating history", () => {
   const violations = [{ rule: "lost-order", history: "order 3 …" }] as const;
   assert.deepEqual(broken({ violations }), ["durable"]);
   assert.equal(verdictsOf({ ...seen, violations })[0]?.history, "order 3 …");
@@ -40,7 +40,7 @@ test("each violation marks the matching guarantee as broken, and includes its hi
   assert.deepEqual(broken({ states: { kind: "different", position: 7, hashes } }), ["identical"]);
 });
 
-test("client errors are tolerated without a majority, and while a front-end is unavailable", () => {
+test("the console expects client errors only if a majority of replicas is down, or a front-end is paused or cut off", () => {
   assert.equal(mayFail(clusterOf()), false);
   assert.equal(mayFail(clusterOf({ "order-1": { life: "down" } })), false);
   assert.equal(mayFail(clusterOf({ "order-1": { life: "down" }, "order-2": { life: "down" } })), true);

@@ -32,8 +32,8 @@ export interface Contradiction {
 }
 
 /**
- * Whether clients may see errors now: without a majority, or on the connections of a front-end that hangs, is down or is
- * cut off.
+ * Whether client errors are to be expected in this state of the cluster: if it has no majority, or if a front-end
+ * hangs, is down or is cut off.
  */
 export function mayFail(cluster: ClusterStatus): boolean {
   const frontends = cluster.processes.filter(({ role }) => role === "frontend");
@@ -44,26 +44,26 @@ export function mayFail(cluster: ClusterStatus): boolean {
   return quorumStatusOf(cluster).spare < 0 || frontends.some(isAway);
 }
 
-/** What was seen since the shoppers began. */
+/** Everything that the console's shoppers and checkers have observed since the shoppers were started. */
 export interface Findings {
   readonly at: number;
   /** Operations that the checkers have examined. */
   readonly operations: number;
   readonly orders: number;
   readonly reads: number;
-  /** Orders that were found again later, as they had been confirmed. */
+  /** The number of orders that a later query found exactly as they had been acknowledged. */
   readonly verified: number;
-  /** Orders that were sent again under the same key. */
+  /** The number of orders that were sent again with the same idempotency key. */
   readonly repeated: number;
   /** Requests that got an error, or no answer, and were repeated until their outcome was known. */
   readonly failed: number;
-  /** Errors that clients have seen although none were to be expected (`mayFail`). */
+  /** The number of errors that clients saw while the cluster was healthy enough to answer (see `mayFail`). */
   readonly errors: number;
   /** The longest time between two orders. */
   readonly gapMs: number;
   readonly states: StateComparison;
   readonly violations: readonly { readonly rule: Rule; readonly history: string }[];
-  /** Contradictions that the shoppers noticed by themselves. */
+  /** Contradictions between answers that the shoppers noticed themselves, without the history checkers. */
   readonly mismatches: readonly Contradiction[];
 }
 

@@ -1,6 +1,6 @@
 /**
- * The client of a published system. It is the market's only client, so it knows what each stock must be, and throws at
- * any reply that says otherwise.
+ * The demo's client, which speaks the API of one published course system. It is the market's only client, so it knows
+ * what each item's stock must be, and throws at any reply that says otherwise.
  */
 import { dialects as servers } from "../../src/api/dialects/all.ts";
 import { ofKind } from "../../src/cli/output/request-traces.ts";
@@ -23,7 +23,10 @@ export interface OwnOrder {
   readonly name: string;
 }
 
-/** How the front-end has answered a read of items. */
+/**
+ * Extracts from a request's trace where the front-end got the items (its cache or a catalog), and which cached replies
+ * it evicted.
+ */
 function readSourceOf({ steps }: TracedAnswer) {
   const evicted = ofKind(steps, "cache-evicted").flatMap(({ event }) => event.replies.first);
   return { ...ofKind(steps, "items-read")[0]?.event, evicted };
@@ -36,7 +39,7 @@ export class DemoClient {
   readonly #name: DialectName;
   readonly #market: TracedMarket;
   readonly #items: readonly ItemDefinition[];
-  /** The units that were added to the initial stock of each item, or taken from it. */
+  /** For each item, the net change of its stock since the market started. */
   readonly #added = new Map<string, number>();
 
   constructor(name: DialectName, market: TracedMarket) {
@@ -46,7 +49,9 @@ export class DemoClient {
     this.#items = present(builtinMarkets.get(servers[name].market), "the dialect's market").items;
   }
 
-  /** In all methods, `item` is an item's name or id. */
+  /**
+   * Returns the item's definition in the initial market. Here and in the other methods, `item` is an item's name or id.
+   */
   definitionOf(item: string): ItemDefinition {
     return present(
       this.#items.find(({ name }, i) => name === item || `${i + 1}` === item),
@@ -62,7 +67,10 @@ export class DemoClient {
     this.#added.set(item, (this.#added.get(item) ?? 0) + units);
   }
 
-  /** `value` is undefined unless the status is 200. `reason` is that of a refusal. */
+  /**
+   * Sends one API call and returns the traced answer. `value` is the parsed body, or undefined unless the status is
+   * 200. `reason` is set if the request was refused.
+   */
   async ask<About, Value>({ ask, read }: Call<About, Value>, about: About) {
     const answer = await this.#market.send(ask(about));
     const reason = ofKind(answer.steps, "request-answered")[0]?.event.reason;
@@ -75,7 +83,7 @@ export class DemoClient {
     return readSourceOf(answer);
   }
 
-  /** Searches for the topic of this item. */
+  /** Searches for books with the same topic as `item`, and checks the stock that the result shows for `item`. */
   async search(item: string) {
     const { name, quantity, topic } = this.definitionOf(item);
     const answer = await this.ask(present(this.dialect.search, "a search"), { name, quantity, topic });
@@ -95,7 +103,7 @@ export class DemoClient {
     );
   }
 
-  /** Orders `units`, or as many as one order of this system can have. */
+  /** Orders `units` of the item, capped at the published system's maximum per order, and checks the order number. */
   async order(item: string, units: number, side: Side = "buy") {
     const quantity = Math.min(units, this.dialect.quantityMax ?? units);
     const { value, steps } = await this.ask(this.dialect.order, { name: item, quantity, type: side });

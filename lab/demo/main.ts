@@ -17,7 +17,10 @@ import {
 } from "./trading-scenes.ts";
 import type { Transcript } from "./transcript.ts";
 
-/** The scene of the periodic restock is played late, so that most of the ten-second period has already passed. */
+/**
+ * The demo's scenes, in sequence. The periodic restock comes late, so that most of its ten-second period has already
+ * passed.
+ */
 const scenes = [
   missThenHit,
   freshAfterTrade,
@@ -33,7 +36,10 @@ const scenes = [
   finalComparison,
 ];
 
-/** Returns whether all expectations were met; it stops at the first that is not. Rejects if `signal` is aborted. */
+/**
+ * Plays the demo's scenes for one published system, and stops at the first expectation that fails. Returns whether all
+ * were met. Rejects if `signal` is aborted.
+ */
 export async function playSystem(
   name: DialectName,
   transcript: Transcript,

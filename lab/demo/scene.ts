@@ -15,15 +15,18 @@ export interface SceneContext extends PublishedSystem {
 
 export interface Scene {
   readonly title: string;
-  /** What the scene is about. It claims no result. */
+  /**
+   * Text printed before the scene runs. It describes the scenario, but must not state a result, since the scene may
+   * fail.
+   */
   readonly introduction: string;
-  /** The systems that have this scenario. By default, all have it. */
+  /** Restricts the scene to these published systems. If omitted, it is played for all four. */
   readonly only?: readonly DialectName[];
-  /** Rejects if an expectation fails. */
+  /** Runs the scene. Rejects if one of its expectations is not met. */
   play(context: SceneContext): Promise<void>;
 }
 
-/** The cache is so small that a third item evicts another. */
+/** The capacity of the front-end's cache in the demo: so small that looking up a third item causes an eviction. */
 export const cacheEntries = 2;
 
 export const formatList = (names: readonly string[]): string => new Intl.ListFormat("en-GB").format(names);

@@ -3,15 +3,21 @@ import type { DialectName } from "../../src/protocol/dialects.ts";
 
 export interface PublishedSystem {
   readonly title: string;
-  /** Four of the system's items, and one that does not exist, as its client names them. */
+  /**
+   * Four items of the published system, by the names or ids that its client uses. `unknownItem` is one that does not
+   * exist.
+   */
   readonly items: readonly [string, string, string, string];
   readonly unknownItem: string;
   /**
-   * The field in which the system's client finds a new order's number, if Bazaar's reply has the number under several
-   * names.
+   * The reply field from which this system's client reads a new order's number. Set only if Bazaar's reply has the
+   * number under several names.
    */
   readonly numberField?: string;
-  /** The call with which the system's catalog invalidates an item in the front-end's cache. The item follows the path. */
+  /**
+   * The request with which the published system's catalog evicts an item from the front-end's cache. The item's name or
+   * id is appended to `path`.
+   */
   readonly invalidation: { readonly method: "GET" | "DELETE"; readonly path: string };
 }
 

@@ -1,4 +1,7 @@
-/** A running market for the demo: sends it one request at a time, and prints each with its trace and the market's events. */
+/**
+ * Wraps the demo's running market. It sends the market one request at a time, and prints each request with its trace
+ * and with the cluster events that happened meanwhile.
+ */
 import { eventLine } from "../../src/cli/output/event-text.ts";
 import { type RequestTrace, RequestTraces } from "../../src/cli/output/request-traces.ts";
 import { stepLines } from "../../src/cli/output/trace-text.ts";
@@ -20,7 +23,7 @@ export type TracedAnswer = Answer & Pick<RequestTrace, "steps">;
 
 const waitTimes = { withinMs: 30_000, everyMs: 5 };
 const shownBodyLength = 104;
-/** A longer reply is reduced to these fields and the order's number. */
+/** A reply longer than `shownBodyLength` is printed with only these fields and the order number. */
 const mainFields = [
   "data",
   "books",
@@ -78,7 +81,10 @@ export class TracedMarket {
     this.#signal = signal;
   }
 
-  /** Watches until the market stops. Waits reject once `signal` is aborted. */
+  /**
+   * Subscribes to the market's events and request traces, for as long as the market runs. Once `signal` is aborted,
+   * `until` and `send` reject.
+   */
   static async watch(
     market: Market,
     system: PublishedSystem,
@@ -91,16 +97,20 @@ export class TracedMarket {
       traced.events.push(reply.event);
       traced.#traces.add(reply.event, performance.now());
     };
-    // If the connection ends, the next wait for a trace fails.
+    // A connection that ends later needs no handling here: the next wait for a trace then times out.
     await new Promise((resolve, reject) => {
       watchSupervisor(market.data, receive, { level: "requests", onStarted: resolve }).then(resolve, reject);
     });
-    // Messages are handled in order, so a process that has answered this status request knows that it is watched.
+    // Each process handles its messages in sequence, so once all have answered this status request, all have switched
+    // tracing on.
     await market.status();
     return traced;
   }
 
-  /** Resolves to the first value of `find`. Rejects if there is none in time. */
+  /**
+   * Polls `find` until it returns a value, and resolves to that value. Rejects after a timeout, with `what` in the
+   * message.
+   */
   async until<T>(what: string, find: () => T | undefined): Promise<T> {
     const found = await poll(waitTimes, async () => {
       this.#signal.throwIfAborted();
@@ -110,7 +120,9 @@ export class TracedMarket {
     return found;
   }
 
-  /** Prints the statement if it holds, and throws otherwise. */
+  /**
+   * Asserts an expectation of the demo: prints `statement` with a check mark if `holds` is true, and throws otherwise.
+   */
   expect(holds: boolean, statement: string): void {
     this.#print(this.#takeEvents());
     if (!holds) throw new Error(`Expected, but not so: ${statement}`);
@@ -136,7 +148,7 @@ export class TracedMarket {
     return { ...answer, steps: trace.steps };
   }
 
-  /** The events worth showing that were not printed yet. */
+  /** Returns the noteworthy cluster events that have not been printed yet, and marks them as printed. */
   #takeEvents(): readonly TimelineEvent[] {
     const events = this.events.slice(this.#printed).filter(isShown);
     this.#printed = this.events.length;

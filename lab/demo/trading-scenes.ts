@@ -1,17 +1,20 @@
-/** The scenes in which every process works: the cache, orders, refusals and restocks. */
+/** The demo's scenes without process failures: caching, orders, refusals and restocks. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { ofKind } from "../../src/cli/output/request-traces.ts";
 import { present } from "../../src/lib/assert.ts";
 import { cacheEntries, formatList, type Scene, type SceneContext } from "./scene.ts";
 
-/** The number of trades is limited because a book has five copies, and a later scene buys one. */
+/**
+ * How often the "Fresh after a trade" scene may repeat its order. A book in Pygmy has only five copies, and a later
+ * scene buys one.
+ */
 const tradesMax = 4;
 const pauseMs = 1_000;
 
 /**
- * Returns the result of `reads` from a run in which the cache was in use and kept its content. On a busy machine a
- * lease can expire, which empties the cache. The reads are repeated only after such an event, never because of their
- * result.
+ * Runs `reads`, and repeats it if the front-end's cache was emptied or bypassed meanwhile, which happens when its lease
+ * expires on a busy machine. Returns the last result. The result itself never causes a repetition, so a real failure is
+ * not hidden.
  */
 async function withSteadyCache<T>(
   { traced, transcript }: SceneContext,

@@ -1,11 +1,14 @@
-/** The demo's output. A scene that was shown before takes one line, unless it fails. */
+/**
+ * Prints the demo's output. A scene that was already shown for another published system is condensed to one line,
+ * unless it fails.
+ */
 import { styleText } from "node:util";
 
 export class Transcript {
   readonly coloured: boolean;
   readonly #write: (line: string) => void;
   readonly #shownScenes = new Set<string>();
-  /** The lines of the current scene, if it is shown only briefly. */
+  /** While a condensed scene runs, its full output, which is printed only if the scene fails. */
   #withheld: string[] | undefined;
   #heading = "";
   #lastLine = "";
@@ -25,7 +28,7 @@ export class Transcript {
     return this.coloured ? styleText(style, text, { validateStream: false }) : text;
   }
 
-  /** Consecutive empty lines become one. */
+  /** Prints the lines, or buffers them during a condensed scene. Consecutive empty lines are collapsed into one. */
   add(...lines: readonly string[]): void {
     if (this.#withheld !== undefined) this.#withheld.push(...lines);
     else

@@ -29,7 +29,7 @@ type Load = (typeof loads)[number];
 
 export interface CacheSizeResult {
   readonly lookUps: number;
-  /** Shares of look-ups that the cache answered, from 0 to 1. */
+  /** For each cache size and workload, the fraction of look-ups (0 to 1) that the cache answered. */
   readonly rows: readonly { readonly size: number; readonly hitRate: Readonly<Record<Load, number>> }[];
 }
 
@@ -58,7 +58,10 @@ async function hitRate(
   return hits / lookUps;
 }
 
-/** Each size needs a market of its own. A small one is enough: the cache is in the front-end. */
+/**
+ * Measures the hit rates, starting a new market for each cache size. A standalone market is enough, because only the
+ * front-end's cache matters.
+ */
 export async function measureCacheSizes(trial: Trial): Promise<CacheSizeResult> {
   const { quick, signal } = trial;
   const { sizes, lookUps } = quick ? scales.quick : scales.full;

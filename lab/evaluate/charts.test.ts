@@ -1,4 +1,4 @@
-/** Charts as text: what is drawn for usual data, and for the cases in which data is missing. */
+/** Tests the SVG that the evaluation's charts produce, for ordinary data and for missing values. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type BarChart, drawChart, formatNumber, type LineChart } from "./charts.ts";
@@ -21,7 +21,7 @@ function bars(...values: readonly (number | undefined)[]): string {
 }
 
 const count = (text: string, part: string): number => text.split(part).length - 1;
-/** The points of each line. */
+/** Extracts the [x, y] points of each polyline in an SVG. */
 const pointsOf = (svg: string): readonly (readonly (readonly number[])[])[] =>
   Array.from(svg.matchAll(/<polyline points="([^"]+)"/g), ([, points = ""]) =>
     points.split(" ").map((point) => point.split(",").map(Number)),
@@ -38,7 +38,7 @@ test("a line chart plots its values on a y axis that starts at 0", () => {
   assert.equal(second[0], ((first[0] ?? 0) + (third[0] ?? 0)) / 2);
 });
 
-test("a missing value is a gap, and a value between two gaps is still shown", () => {
+test("a line chart has a gap at a missing value, and draws an isolated value between two gaps as a marker", () => {
   const svg = lines([1, 2, undefined, 4, undefined, 6, 7]);
   assert.deepEqual(
     pointsOf(svg).map((line) => line.length),
@@ -49,7 +49,7 @@ test("a missing value is a gap, and a value between two gaps is still shown", ()
   assert.equal(count(long, "<circle"), 1, "of a long line only the lonely value has a marker");
 });
 
-test("a chart without data says so, and a chart with a single value is still drawn", () => {
+test('a chart without values shows "no data", and a chart with a single value is drawn normally', () => {
   for (const svg of [
     lines([]),
     lines([undefined, undefined]),
@@ -64,7 +64,7 @@ test("a chart without data says so, and a chart with a single value is still dra
   assert.equal(count(lines([3]), "<circle"), 1);
 });
 
-test("bars are as long as their values, and a missing one is a dash", () => {
+test("a bar chart draws bars in proportion to their values, and a dash for a missing value", () => {
   const svg = bars(10, 5, undefined);
   const [long = 0, short = 0, ...others] = Array.from(svg.matchAll(/<rect[^>]* width="([\d.]+)"/g), ([, w]) =>
     Number(w),
@@ -74,7 +74,7 @@ test("bars are as long as their values, and a missing one is a dash", () => {
   assert.deepEqual(textsOf(svg), ["ms", "group 0", "10", "group 1", "5", "group 2", "–"]);
 });
 
-test("an axis has round tick values, and vertical marks have labels", () => {
+test("a line chart's axes have round tick values, and its vertical marker lines are labelled", () => {
   const svg = lines([0, 87], { x: [0.3, 9.1], xTicks: "scale", marks: [{ at: 4, label: "killed" }] });
   assert.deepEqual(textsOf(svg), [
     "ms",
@@ -93,7 +93,7 @@ test("an axis has round tick values, and vertical marks have labels", () => {
   assert.ok(textsOf(lines([1], { yMax: 400 })).includes("400"));
 });
 
-test("texts are escaped, also in attributes", () => {
+test("chart titles and labels are HTML-escaped, both in text elements and in attributes", () => {
   const evil = `"><script>alert('x')</script>&`;
   const line = lines([1], { title: evil, xLabel: evil, yLabel: evil, marks: [{ at: 0, label: evil }] });
   const group = { label: evil, bars: [{ name: evil, tone: "first", value: 1 } as const] };
@@ -103,7 +103,7 @@ test("texts are escaped, also in attributes", () => {
   }
 });
 
-test("decimals are shown with about three significant digits, and integers in full", () => {
+test("formatNumber rounds fractions to about three significant digits, and prints integers in full", () => {
   const shown = [0, 3, 12_345, 8.715, 0.0124, 15.78, 99.97, 1234.5, -4.152].map(formatNumber);
   assert.deepEqual(shown, ["0", "3", "12,345", "8.72", "0.012", "15.8", "100", "1,235", "-4.15"]);
 });

@@ -1,13 +1,13 @@
 /**
- * Draws line and bar charts as SVG. Pure: data in, text out.
+ * Pure functions that draw line and bar charts as SVG text.
  *
- * A chart is as wide as a phone, so that its letters stay readable there; wider pages put several side by side.
- * Colours come from the page's style sheet, by the names of the tones. A missing value is a gap in a line, and a dash
- * instead of a bar: never zero, and never bridged.
+ * A chart is as wide as a phone screen, so that its text stays readable there; wider pages put several side by side.
+ * Colours come from the page's style sheet, through a CSS class for each `Tone`. A missing value is drawn as a gap in a
+ * line, or as a dash instead of a bar. It is never drawn as zero or interpolated.
  */
 import { escapeHtml } from "../../src/lib/escape-html.ts";
 
-/** What a colour stands for. `reference`: not measured here, but published or expected. */
+/** The colour class of a data series. `reference` is for figures that were published or predicted, not measured. */
 export type Tone = "first" | "second" | "third" | "reference";
 
 type Value = number | undefined;
@@ -24,11 +24,14 @@ export interface LineChart {
   readonly title: string;
   /** The x values, in ascending order. */
   readonly x: readonly number[];
-  /** `values`: the axis names each value of `x`. `scale`: it begins at 0 and has round numbers, as for time. */
+  /**
+   * With `values`, the x axis has a tick at each value of `x`. With `scale`, it begins at 0 and has ticks at round
+   * numbers, as suits a time axis.
+   */
   readonly xTicks: "values" | "scale";
   readonly xLabel: string;
   readonly yLabel: string;
-  /** The axis reaches at least this far, so that charts beside each other can have the same scale. */
+  /** The y axis extends at least to this value, so that neighbouring charts can share a scale. */
   readonly yMax?: number;
   readonly series: readonly LineSeries[];
   /** Vertical lines, such as the moment of a fault. */
@@ -62,7 +65,7 @@ export function formatNumber(value: number): string {
   return value.toLocaleString("en-US", { minimumFractionDigits: digits, maximumFractionDigits: digits });
 }
 
-/** Round numbers from 0 to at least `max`, about four steps apart. */
+/** Returns about five round tick values for an axis from 0 to at least `max`. */
 function ticksTo(max: number): readonly number[] {
   const rough = (max > 0 ? max : 1) / 4;
   const power = 10 ** Math.floor(Math.log10(rough));
@@ -85,7 +88,10 @@ function svg(title: string, height: number, parts: readonly string[]): string {
 
 const isKnown = (value: Value): value is number => value !== undefined && Number.isFinite(value);
 
-/** Each tone has a shape of its own, for readers who cannot tell the colours apart, and for print. */
+/**
+ * Draws a data point's marker. The marker's shape depends on the series' colour, for colour-blind readers and for
+ * print.
+ */
 function marker(tone: Tone, x: number, y: number): string {
   if (tone === "first")
     return `<circle cx="${formatCoordinate(x)}" cy="${formatCoordinate(y)}" r="4" class="fill ${tone}"/>`;
@@ -99,7 +105,7 @@ interface Point {
   readonly y: number;
 }
 
-/** The points of each part of a line that has no gap. */
+/** Splits a series at its missing values, and returns the pixel coordinates of each unbroken run. */
 function splitAtGaps(values: readonly Value[], place: (index: number, value: number) => Point): Point[][] {
   const runs: Point[][] = [[]];
   values.forEach((value, i) => {
@@ -165,7 +171,7 @@ function drawBars({ title, unit, groups }: BarChart): string {
   const left = Math.min(150, 10 + longest * letterWidth);
   const values = groups.flatMap(({ bars }) => bars.map(({ value }) => value).filter(isKnown));
   const max = Math.max(0, ...values) || 1;
-  // Leaves room for the number behind the longest bar.
+  // Leave room for the value label to the right of the longest bar.
   const right = width - 12 - letterWidth * Math.max(0, ...values.map((value) => formatNumber(value).length));
   const parts = [text(left, 13, unit, "start")];
   let y = 22;

@@ -38,13 +38,19 @@ const mean = (values: readonly number[]): number | undefined =>
 const [item = { name: "", topic: "" }] = trialItems(1);
 const paths = { search: topicPath(item.topic), lookup: itemPath(item.name) } as const;
 
-/** Stale reads take no lease, so the leader sends their front-end no invalidations. */
+/**
+ * The read paths for the market without a cache. Reads with `consistency=stale` take no lease, so the leader sends that
+ * front-end no invalidations.
+ */
 const stalePaths = {
   search: `${paths.search}&consistency=stale`,
   lookup: `${paths.lookup}?consistency=stale`,
 } as const;
 
-/** Precondition: the market without a cache has not served any read yet. */
+/**
+ * Measures what cache invalidation adds to a purchase and to the next read. The uncached market of `pair` must not have
+ * served a read yet, or its front-end would hold a lease and receive invalidations.
+ */
 export async function measureCoherence(pair: MarketPair, trial: Trial): Promise<CoherenceResult> {
   // Warm up, because the first requests of a process are slow.
   if (!trial.quick) await buyAndRead(pair, trial);
@@ -70,9 +76,10 @@ async function buyAndRead(pair: MarketPair, { quick, signal }: Trial): Promise<C
           const kind = reads[i % reads.length] ?? "lookup";
           const path = (cache === "cached" ? paths : stalePaths)[kind];
           const first = await client.send(path);
-          // The first read has filled the cache, so the next buy has something to remove.
+          // The first read has filled the cache, so this one measures a hit, and the next purchase has an entry to
+          // invalidate.
           const second = await client.send(path);
-          // The first read of a turn does not directly follow a buy.
+          // Skip i = 0: that read follows the switch from the other market, not a purchase.
           if (cache === "cached" && i > 0) {
             firstReads[kind].push(first.times.client);
             firstReadHits[kind].push(first.cache === "hit" ? 100 : 0);
@@ -127,7 +134,10 @@ function readChart(title: string, hit: ReadTimes, firstRead: ReadTimes): BarChar
   return { kind: "bars", title, unit: "ms", groups };
 }
 
-/** The overhead of caching in percent. It is positive if the tier is slower with caches. */
+/**
+ * How much slower, in percent, a purchase is in one tier (client, front-end, catalog or replica) with caches than
+ * without.
+ */
 function overhead(cached: TierTimes, uncached: TierTimes, tier: (typeof tiers)[number]): number | undefined {
   const [on, off] = [cached[tier], uncached[tier]];
   return on === undefined || off === undefined ? undefined : (on / off - 1) * 100;

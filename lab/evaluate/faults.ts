@@ -1,4 +1,7 @@
-/** What clients notice when a process is killed and revived under load, and whether the databases agree afterwards. */
+/**
+ * The fault experiment of `bazaar evaluate`: measures what clients notice when a process is killed and restarted under
+ * load, and checks that the replicas' databases agree afterwards.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../harness/market.ts";
 import { eventually } from "../harness/wait.ts";
@@ -12,17 +15,23 @@ import { type Trial, trialMarket, withMarkets } from "./trial-market.ts";
 import { killByRole, type Victim } from "./victims.ts";
 
 const clients = 5;
-/** Rounds per second of all clients. This is far below the market's capacity, so only a fault can cause a gap. */
+/**
+ * Look-up-and-order iterations per second, over all clients. This is far below the market's capacity, so only a fault
+ * can cause a gap between orders.
+ */
 const rateOf = (quick: boolean): number => (quick ? 20 : 100);
 const warmUpRounds = { full: 200, quick: 5 } as const;
 const items = 10;
 /** The cache is small: if it held all items, the catalogs would be idle, and killing one would show nothing. */
 const cacheSize = 3;
 const sampleMs = 250;
-/** Seconds before the kill, until the revival, and after it. */
+/** The seconds of each phase of a run: before the kill, while the process is down, and after its restart. */
 const phases = { full: [3, 6, 4], quick: [0.3, 0.5, 0.3] } as const;
 
-/** The leader comes last, because it takes over again some time after its revival. */
+/**
+ * The kinds of process to kill, in sequence. The leader is killed last, because it takes the leadership back some time
+ * after its restart.
+ */
 const faults = ["none", "replica", "catalog", "leader"] as const;
 const faultNames = {
   none: "nothing killed",
@@ -36,11 +45,11 @@ type Fault = (typeof faults)[number];
 /** The result of one fault. The fields of `Victim` are empty if nothing was killed. */
 export interface FaultRun extends Victim {
   readonly fault: Fault;
-  /** Who led just before the revival, and in which term. */
+  /** The leader's name and term, just before the killed process was restarted. */
   readonly leaderAfter: string | undefined;
   /** Look-ups that missed the cache. */
   readonly misses: number;
-  /** Seconds since the first sample. */
+  /** When the process was killed, and when it was restarted, in seconds since the first sample. */
   readonly killedAt: number | undefined;
   readonly revivedAt: number | undefined;
   /** Confirmed orders per second. */
@@ -48,16 +57,16 @@ export interface FaultRun extends Victim {
   readonly orders: number;
   readonly errors: number;
   readonly mismatches: number;
-  /** How often the client library repeated a request, without the user's noticing. */
+  /** How many requests the client library retried transparently. */
   readonly repeated: number;
-  /** The longest time between two confirmed orders of any clients. */
+  /** The longest time between two consecutive confirmed orders, over all clients. */
   readonly longestGapMs: number;
   readonly slowestOrderMs: number | undefined;
   readonly slowestLookupMs: number | undefined;
 }
 
 export interface FaultResult {
-  /** Rounds per second. */
+  /** Look-up-and-order iterations per second, over all clients. */
   readonly rate: number;
   readonly warmUp: Pick<FaultRun, "orders" | "errors" | "mismatches">;
   readonly runs: readonly FaultRun[];
@@ -116,7 +125,8 @@ async function runFault(fault: Fault, market: Market, { quick, signal }: Trial):
   } finally {
     clearInterval(timer);
     shop.stop();
-    // The clients need the market until they are done. If this fails too, the first error is the one to report.
+    // Wait for the clients before the market is closed. Their error is ignored here, so that it cannot mask an earlier
+    // one.
     await shop.done.catch(() => undefined);
   }
   const report = await shop.done;
@@ -156,7 +166,10 @@ async function runFaults(market: Market, trial: Trial): Promise<FaultResult> {
   return { rate: rateOf(trial.quick), warmUp, runs, differences, replicas };
 }
 
-/** What is wrong with the databases, unless they are equal and have as many orders as were confirmed. */
+/**
+ * Checks that the replicas' databases are equal, and hold as many orders as were confirmed. Returns a description of
+ * the problem, or `undefined`.
+ */
 export function databaseFault({ warmUp, runs, differences, replicas }: FaultResult): string | undefined {
   if (differences !== "") return `the databases of the order replicas DIFFERED: ${differences}`;
   const confirmed = sumOf([warmUp, ...runs], "orders");

@@ -1,4 +1,7 @@
-/** Latency of look-ups, orders and order queries, by how often clients order, with and without a cache. */
+/**
+ * The latency experiment of `bazaar evaluate`: measures look-ups, orders and order queries, with and without a cache,
+ * for several probabilities that a look-up is followed by an order.
+ */
 import { BazaarClient } from "../../src/client/client.ts";
 import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
 import { formatNumber, type LineChart } from "./charts.ts";
@@ -9,10 +12,10 @@ import { clients, drawWorkload, type Kind, kinds, runWorkload, type WorkloadResu
 
 const probabilities = [0, 0.2, 0.4, 0.6, 0.8] as const;
 const warmUpProbability = 0.5;
-/** A delay in each direction, so a round trip takes 20 ms. */
+/** The network delay that the experiment injects in each direction, so that a round trip takes 20 ms. */
 const oneWayMs = 10;
 const kindNames = { lookup: "look-up", order: "order", query: "order query" } as const;
-/** The rounds of each client for one point of a plot. */
+/** How many look-ups (each possibly followed by an order) every client makes for one point of a plot. */
 const roundCounts = { full: { loopback: 500, distant: 100 }, quick: { loopback: 10, distant: 3 } } as const;
 const networkTitles = {
   loopback: "All processes on one machine",
@@ -35,14 +38,17 @@ export interface Target {
   readonly items: readonly string[];
 }
 
-/** The item of each order that `measureTargets` places in a market, including those of the warm-up. */
+/** Lists the item name of every order that `measureTargets` will place in one market, including the warm-up. */
 export function plannedOrders(items: readonly string[], rounds: number): readonly string[] {
   return [warmUpProbability, ...probabilities]
     .flatMap((probability) => drawWorkload(items, probability, rounds).flat())
     .flatMap(({ item, orders }) => (orders ? [item] : []));
 }
 
-/** The markets take turns at each probability. The first point with an error is the last one. */
+/**
+ * Measures the latencies at each order probability, alternating between the markets. Stops after the first measurement
+ * in which a client saw an error.
+ */
 export async function measureTargets(
   targets: readonly Target[],
   network: Network,
@@ -52,7 +58,7 @@ export async function measureTargets(
   const run = ({ client, items }: Target, probability: number): Promise<WorkloadResult> =>
     runWorkload(client, drawWorkload(items, probability, rounds), signal);
   for (const target of targets) {
-    // The first requests of a process or a connection are slow.
+    // Warm up, because the first requests of a process or a connection are slow.
     const { errors, mismatches, firstError = "an answer was wrong" } = await run(target, warmUpProbability);
     if (errors + mismatches > 0)
       throw new CommandFailure(exitCodes.verification, `The warm-up failed: ${firstError}.`);

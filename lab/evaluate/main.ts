@@ -18,8 +18,9 @@ export interface Evaluation extends Run {
 }
 
 /**
- * `tell` receives a line about each step. `compared` changes the two markets of the first three experiments, which tests
- * make smaller. Rejects with the signal's reason if it is aborted.
+ * Runs all five experiments. `tell` receives progress lines. `compared` overrides options of the cached and the
+ * uncached market in the first three experiments; tests use it to make them smaller. If the trial's signal is aborted,
+ * this rejects with the signal's reason.
  */
 export async function evaluate(
   trial: Trial,
@@ -39,7 +40,8 @@ export async function evaluate(
       uncached: trialMarket(10, { ...compared, cache: "off" }),
     };
     const comparison = await withMarkets(pair, trial, async (markets) => ({
-      // This experiment comes first, because the reads of the others would give the uncached market a lease.
+      // This experiment must run first: it needs the uncached front-end to hold no lease, and the other experiments'
+      // reads would make it take one.
       coherence: await step("1 of 5: what coherent caches cost", () => measureCoherence(markets, trial)),
       latency: await step("2 of 5: latency by order probability", () => measureLatency(markets, trial)),
       tiers: await step("3 of 5: time in each tier", () => measureTiers(markets, trial)),

@@ -21,20 +21,26 @@ export const pygmy = {
   },
   buyWithoutInvalidation: { catalog: 9.749, order: 26.131, frontend: 35.014, client: 42.236 },
   buyWithInvalidation: { catalog: 11.55, order: 27.891, frontend: 36.735, client: 43.99 },
-  /** The first read of an item that an order has just changed, as the client measured it. */
+  /** The client's latency, in milliseconds, for the first read of an item after an order has changed it. */
   firstRead: { search: 15.84, lookup: 15.87 },
 } as const satisfies Record<string, TierTimes | Record<string, TierTimes | number>>;
 
-/** Single requests of one client on the servers' machine, in the order of the log. */
+/**
+ * The latencies in milliseconds of individual requests in the Asterix client's log. The client ran on the servers'
+ * machine.
+ */
 export const asterixRequests = {
   lookup: [33.2870483, 4.8940182],
   order: [47.1129417, 16.6940689],
   query: [4.2529106, 3.2801628],
 } as const;
 
-/** The leader was killed while a client ordered. */
+/** What the toy store's authors observed when they killed the leader while a client was ordering. */
 export const toyStoreLeaderKilled = {
   failedOrders: 1,
-  /** The time from the failed order to the first look-up after the election, so an upper bound. The log has whole seconds. */
+  /**
+   * The time from the failed order to the first look-up after the election, which is an upper bound for the election.
+   * The toy store's log has only whole seconds.
+   */
   seconds: 3,
 } as const;

@@ -1,6 +1,6 @@
 /**
- * `evaluate --url`: the latency experiment against markets that run elsewhere. A client cannot switch a market's cache,
- * so a comparison takes two markets, and their replies show which of them has one.
+ * `evaluate --url`: runs the latency experiment against markets on other machines. A client cannot switch a market's
+ * cache on or off, so a comparison needs two markets. Their replies reveal which of them has the cache.
  */
 import { BazaarClient } from "../../src/client/client.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
@@ -13,19 +13,25 @@ import { factsOf, quickNotice, type Run, timeRun } from "./run-facts.ts";
 import { cacheLegend, type Trial } from "./trial-market.ts";
 import { clients } from "./workload.ts";
 
-/** The rounds of each client for one point of a plot. A small stock reduces them, but not below `least`. */
+/**
+ * How many look-ups (each possibly followed by an order) every client makes for one point of a plot. If the stock is
+ * small, the number is reduced, but not below `least`.
+ */
 const roundCounts = { full: 200, quick: 10, least: 5 } as const;
 const itemsMax = 10;
-/** An item with fewer units is left out. */
+/** The experiment uses only items with at least this many units in stock. */
 const stockMin = 20;
 const deadlineMs = 10_000;
-/** A front-end bypasses its cache until it has a lease. */
+/** How long to wait for a first cache hit. A front-end bypasses its cache until it has obtained a lease. */
 const cacheSeenWithinMs = 5_000;
 
 export interface RemoteTrial extends Trial {
   readonly urls: readonly string[];
   readonly token: string | undefined;
-  /** Receives what the run will do. No order is placed before it resolves. */
+  /**
+   * Called with a description of the orders that the run will place, so that the user can confirm. No order is placed
+   * before it resolves.
+   */
   announce(text: string): Promise<void>;
 }
 
@@ -39,11 +45,14 @@ export interface RemoteEvaluation extends Run {
 
 interface RemoteMarket extends Omit<Target, "cache"> {
   readonly url: string;
-  /** The maximum number of rounds that the market's stock allows. */
+  /** The most iterations per client and plot point that the market's stock allows. */
   readonly rounds: number;
 }
 
-/** The client library adds `/api` itself, and so avoids a dialect at `/`. */
+/**
+ * Validates a `--url` and strips a trailing `/api`. The client library appends `/api` itself, which also bypasses a
+ * published system's API served at `/`.
+ */
 function baseUrlOf(address: string): string {
   const url = URL.parse(address);
   if (url === null || !/^https?:$/.test(url.protocol) || url.href !== url.origin + url.pathname) {
@@ -55,7 +64,7 @@ function baseUrlOf(address: string): string {
   return url.href.replace(/(\/api)?\/*$/, "");
 }
 
-/** Rethrows the client library's errors with advice. */
+/** Rethrows an error. An error of the client library becomes a command-line error with advice for the user. */
 function fail(where: string, error: unknown): never {
   if (!(error instanceof ClientFailure)) throw error;
   if (error.code === "not-authorised") {
@@ -71,13 +80,16 @@ function fail(where: string, error: unknown): never {
   throw new CommandFailure(exitCodes.unreachable, `${where} cannot be measured: ${error.message}`, [advice]);
 }
 
-/** Chooses items, and as many rounds as buy at most half of each one's stock. It only reads. */
+/**
+ * Chooses the items to order from a remote market, and the largest number of iterations that buys at most half of each
+ * item's stock. It changes nothing in the market.
+ */
 async function inspect(url: string, client: BazaarClient, roundsMax: number): Promise<RemoteMarket> {
   const stocked = (await client.items()).items
     .filter(({ quantity, uses }) => quantity >= stockMin && uses === undefined)
     .sort((a, b) => b.quantity - a.quantity)
     .slice(0, itemsMax);
-  // A caller who may not query orders must find that out before placing any.
+  // Query an order now, so that a token without that permission fails before any order is placed.
   await client.orderByNumber(0);
   const items = stocked.map(({ name }) => name);
   for (let rounds = roundsMax; rounds >= roundCounts.least && items.length > 0; rounds--) {

@@ -1,4 +1,4 @@
-/** The page: complete in itself, every text escaped, every figure with its table. */
+/** Tests the evaluation's HTML report: it is self-contained, escapes all text, and shows each figure with its table. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LineChart } from "./charts.ts";
@@ -32,7 +32,7 @@ function page(sections: readonly Section[], more: Partial<Page> = {}): string {
 const cellsOf = (html: string): readonly string[] =>
   Array.from(html.matchAll(/<t[dh]\b[^>]*>([^<]*)</g), ([, text = ""]) => text);
 
-test("text is HTML-escaped in every part of the page", () => {
+test("text is HTML-escaped in every part of the evaluation report", () => {
   const chart: LineChart = {
     ...{ kind: "lines", title: evil, x: [1], xTicks: "values", xLabel: evil, yLabel: evil },
     series: [{ name: evil, tone: "first", values: [1] }],
@@ -53,7 +53,7 @@ test("text is HTML-escaped in every part of the page", () => {
   );
 });
 
-test("a table shows rounded numbers, exact texts, and a dash for what is missing", () => {
+test("a table in the evaluation report rounds numbers, prints strings unchanged, and shows a dash for a missing value", () => {
   const table = {
     caption: "Times",
     columns: ["", "a", "b", "c"],
@@ -63,7 +63,7 @@ test("a table shows rounded numbers, exact texts, and a dash for what is missing
   assert.deepEqual(cellsOf(html), ["", "a", "b", "c", "x", "1.23", "8.715", "–"]);
 });
 
-test("a page renders even without sections, or with an empty table", () => {
+test("the evaluation report renders as a complete page even without sections, or with an empty table", () => {
   const table = { caption: "Nothing", columns: ["a"], rows: [] };
   for (const html of [
     page([]),
@@ -74,7 +74,7 @@ test("a page renders even without sections, or with an empty table", () => {
   }
 });
 
-test("the page needs no other file and no script", () => {
+test("the evaluation report is one self-contained HTML file without scripts, with styles for dark mode and print", () => {
   const html = page([section()]);
   assert.doesNotMatch(html, /<script|<link|<iframe|@import|url\(|https?:/);
   assert.match(html, /prefers-color-scheme: dark/);

@@ -1,6 +1,6 @@
 /**
- * The report as one HTML page, which needs no other file, no network and no script. The functions are pure. All texts
- * are escaped here and in charts.ts, so experiments pass them as they are.
+ * Pure functions that render the evaluation report as one HTML page, which needs no other file, no network and no
+ * script. All text is HTML-escaped here and in charts.ts, so the experiments pass plain text.
  */
 
 import { escapeHtml } from "../../src/lib/escape-html.ts";
@@ -9,11 +9,14 @@ import { type Chart, drawChart, drawKey, formatNumber, type Tone } from "./chart
 export interface Table {
   readonly caption: string;
   readonly columns: readonly string[];
-  /** The first cell of a row names it. Numbers are rounded, texts are not. `undefined`: there is no such figure. */
+  /**
+   * The first cell of each row is its label. Numbers are rounded for display, strings are shown unchanged, and
+   * `undefined` is shown as a dash.
+   */
   readonly rows: readonly (readonly (string | number | undefined)[])[];
 }
 
-/** Charts of one kind that are read together, and all their numbers. */
+/** A group of related charts with a shared legend, and a table of their numbers. */
 export interface Figure {
   readonly title: string;
   readonly legend: readonly { readonly name: string; readonly tone: Tone }[];
@@ -21,7 +24,10 @@ export interface Figure {
   readonly table: Table;
 }
 
-/** One experiment. Each text is a paragraph. */
+/**
+ * The report's section on one experiment. `reading` explains how to read the plots, `method` how they were measured,
+ * and `published` what the course systems reported.
+ */
 export interface Section {
   readonly id: string;
   readonly title: string;
@@ -41,7 +47,7 @@ export interface Page {
   readonly sections: readonly Section[];
 }
 
-/** The total of a column, for a finding. */
+/** Sums one numeric field over all rows. */
 export function sumOf<Field extends string>(
   rows: readonly Readonly<Record<Field, number>>[],
   field: Field,
@@ -105,7 +111,7 @@ function renderTable({ caption, columns, rows }: Table): string {
       .map((_, at) => cell(cells[at]))
       .join("")}</tr>`;
   });
-  // A wide table scrolls by itself on a phone, also with the keyboard.
+  // The wrapper lets a wide table scroll sideways on a narrow screen; `tabindex` makes that work with the keyboard.
   const label = escapeHtml(caption);
   return `<div class="scroll" role="region" aria-label="${label}" tabindex="0"><table><caption><span>${label}</span></caption>
 <thead><tr>${head}</tr></thead>

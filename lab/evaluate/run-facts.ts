@@ -25,7 +25,10 @@ function describeMachine(): string {
   return `${cpus().length} × ${processor?.model.trim() ?? "unknown processor"}, ${memory}, ${type()} ${release()} (${arch()}), Node.js ${process.version}${disk}`;
 }
 
-/** Rejects with the signal's reason if it is aborted. */
+/**
+ * Runs `measure`, and adds the date, the machine and the duration to its results. If the trial's signal is aborted,
+ * this rejects with the signal's reason.
+ */
 export async function timeRun<Results>(
   { quick, signal }: Trial,
   measure: () => Promise<Results>,

@@ -1,4 +1,7 @@
-/** Time in each tier for sequential searches, look-ups and buys, with and without a cache. */
+/**
+ * The tier experiment of `bazaar evaluate`: measures the time that sequential searches, look-ups and purchases spend in
+ * the client, front-end, catalog and order replica, with and without a cache.
+ */
 import type { BarChart } from "./charts.ts";
 import { formatNumber } from "./charts.ts";
 import { pygmy } from "./published.ts";
@@ -23,7 +26,10 @@ import {
 } from "./trial-market.ts";
 
 const requestCounts = { full: 1_000, quick: 50 } as const;
-/** The two markets take turns after this many requests, so that slow periods of the machine affect both. */
+/**
+ * The experiment switches between the cached and the uncached market after this many requests, so that slow periods of
+ * the machine affect both.
+ */
 const requestsPerTurn = 50;
 
 const operations = ["search", "lookup", "buy"] as const;

@@ -1,4 +1,7 @@
-/** One client that sends one request at a time over one connection, and notes how long each tier took. */
+/**
+ * An HTTP client that sends one request at a time over one connection, and reports how long each tier (client,
+ * front-end, catalog, order replica) took.
+ */
 import { Agent, request } from "node:http";
 
 /** The time spent in each tier, in milliseconds. A tier that was not involved is absent. */
@@ -15,7 +18,7 @@ export interface TierTimes {
 
 export interface TimedReply {
   readonly times: TierTimes;
-  /** `hit`, `miss` or `bypass`; absent for orders. */
+  /** The reply's X-Cache header: `hit`, `miss` or `bypass`. Replies to orders have none. */
   readonly cache: string | undefined;
 }
 
@@ -28,17 +31,20 @@ export const tierNames = {
   client: "client",
 } as const;
 
-/** Cells of a table, in the order of `tiers`. */
+/** Converts tier times into the cells of a table row, one for each entry of `tiers`. */
 export const tierCells = (times: TierTimes): readonly (number | undefined)[] =>
   tiers.map((tier) => times[tier]);
 
-/** Published figures, with all their digits. */
+/** Like `tierCells`, but as strings, so that the report shows published figures without rounding them. */
 export const exactTierCells = (times: TierTimes): readonly (string | undefined)[] =>
   tierCells(times).map((value) => value?.toString());
 
 const replyWithinMs = 30_000;
 
-/** Reads `Server-Timing`, in which the front-end's own time does not include its waiting for others. */
+/**
+ * Parses a `Server-Timing` header. The header gives the front-end's time without its waits for the catalog and the
+ * order replica, so those are added to it. `client` is the latency that the client measured.
+ */
 export function tierTimes(serverTiming: string, client: number): TierTimes {
   const own = new Map(
     Array.from(serverTiming.matchAll(/(\w+);dur=([\d.]+)/g), ([, tier, ms]) => [tier, Number(ms)]),
@@ -55,8 +61,8 @@ export function tierTimes(serverTiming: string, client: number): TierTimes {
 }
 
 /**
- * The average of each tier over all requests. A request that did not reach a tier counts with 0; a tier that none
- * reached is absent.
+ * Averages each tier's time over all requests. A request that did not reach a tier counts as 0 ms there. A tier that no
+ * request reached is omitted.
  */
 export function averageTimes(all: readonly TierTimes[]): TierTimes {
   const mean = (tier: keyof TierTimes): number =>
@@ -74,7 +80,10 @@ export class TimedClient {
     this.#url = url;
   }
 
-  /** `GET`, or `POST` with a body. Rejects if the status is not 200. */
+  /**
+   * Sends a GET, or a POST if there is a body, and returns the time spent in each tier. Rejects if the status is not
+   * 200.
+   */
   async send(path: string, body?: object): Promise<TimedReply> {
     const sent = body === undefined ? undefined : JSON.stringify(body);
     const headers =

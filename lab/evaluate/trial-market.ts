@@ -1,9 +1,12 @@
 /** The markets on which the experiments run. Their items have so much stock that none sells out. */
 import { Market, type MarketOptions } from "../harness/market.ts";
 
-/** What an experiment needs besides its markets. */
+/** The options that all experiments of one `bazaar evaluate` run share. */
 export interface Trial {
-  /** The short form, with few requests: it shows that everything works, but its figures are rough. */
+  /**
+   * Whether `--quick` was given. The run then sends few requests: it shows that everything works, but its figures are
+   * rough.
+   */
   readonly quick: boolean;
   /** Aborted when the user stops the run. */
   readonly signal: AbortSignal;
@@ -12,7 +15,10 @@ export interface Trial {
 const resource = "items";
 const ampleStock = 50_000_000;
 
-/** Half of the items belong to each of two topics, for searches. */
+/**
+ * Generates the names and topics of the experiments' items. The items alternate between two topics, so that a search
+ * finds half of them.
+ */
 export function trialItems(count: number): readonly { readonly name: string; readonly topic: string }[] {
   return Array.from({ length: count }, (_, i) => ({
     name: `Item ${i + 1}`,
@@ -28,7 +34,9 @@ export function trialMarket(itemCount: number, options: MarketOptions = {}): Mar
 export const itemPath = (name: string): string => `/${resource}/${encodeURIComponent(name)}`;
 export const topicPath = (topic: string): string => `/${resource}?topic=${encodeURIComponent(topic)}`;
 
-/** Start these markets, use them, and stop them, whatever happens. */
+/**
+ * Starts a market for each entry of `options`, passes them to `use`, and stops them afterwards, even if `use` throws.
+ */
 export async function withMarkets<Result, Name extends string>(
   options: Readonly<Record<Name, MarketOptions>>,
   { quick, signal }: Trial,
@@ -42,7 +50,8 @@ export async function withMarkets<Result, Name extends string>(
       markets[name] = await Market.start(options[name]);
       started.push(markets[name]);
     }
-    // A transfer of leadership would disturb the figures. The figures of a quick run are rough anyway.
+    // Wait for the initial transfer of leadership, which would disturb the measurements. A quick run skips this, since
+    // its figures are rough anyway.
     if (!quick) for (const market of started) await market.awaitPreferredLeader();
     signal.throwIfAborted();
     return await use(markets);
@@ -51,7 +60,10 @@ export async function withMarkets<Result, Name extends string>(
   }
 }
 
-/** The two markets that most experiments compare. Both run all the time, so that both have the same conditions. */
+/**
+ * The market with a cache and the one without, which most experiments compare. Both run throughout, so that they share
+ * the same machine load.
+ */
 export type MarketPair = Readonly<Record<"cached" | "uncached", Market>>;
 export const caches = ["cached", "uncached"] as const;
 export const cacheLegend = {

@@ -10,7 +10,7 @@ const became = (name: string, state: "leader" | "follower", term: number): Timel
 const firstTerm = [became("order-1", "leader", 1), became("order-3", "follower", 1)];
 const handOver = became("order-3", "leader", 2);
 
-test("a killed replica is reported with the role that it had at that moment", () => {
+test("the fault experiment reports a killed replica's role and term, and fails if leadership changed just before the kill", () => {
   assert.deepEqual(victimIn([...firstTerm, killed("order-1"), handOver], "leader"), {
     name: "order-1",
     was: "leader in term 1",
@@ -26,7 +26,7 @@ test("a killed replica is reported with the role that it had at that moment", ()
   );
 });
 
-test("a killed catalog is a valid victim only if the front-end was connected to it", () => {
+test("the fault experiment accepts the kill of a catalog only if the front-end was connected to it at that moment", () => {
   const connected = logged("frontend-1", { kind: "peer-connected", peer: "catalog-1" });
   const lost = logged("frontend-1", { kind: "peer-lost", peer: "catalog-1" });
   assert.equal(victimIn([connected, killed("catalog-1"), lost], "catalog").was, "connected to frontend-1");

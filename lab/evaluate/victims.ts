@@ -1,4 +1,7 @@
-/** Kills a process by its role, and shows from the market's logs that it had that role when it died. */
+/**
+ * Kills the leader, a follower or a catalog for the fault experiment, and verifies from the market's logs that the
+ * process still had that role when it died.
+ */
 import { join } from "node:path";
 import { present } from "../../src/lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
@@ -7,7 +10,7 @@ import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 import type { Market } from "../harness/market.ts";
 import { eventually } from "../harness/wait.ts";
 
-/** `replica` is an order replica that does not lead. */
+/** The kind of process to kill. `replica` means a follower. */
 export type Role = "replica" | "leader" | "catalog";
 
 export interface Victim {
@@ -16,7 +19,7 @@ export interface Victim {
   readonly was: string;
 }
 
-/** The process that was killed last. Throws if it did not have the role. */
+/** Finds the most recently killed process in `events`. Throws if it did not have `role` at that moment. */
 export function victimIn(events: readonly TimelineEvent[], role: Role): Victim {
   const killedAt = events.findLastIndex(({ event }) => event.kind === "process-killed");
   const name = present(events[killedAt], "a killed process").process;
@@ -29,7 +32,7 @@ export function victimIn(events: readonly TimelineEvent[], role: Role): Victim {
       event.kind === "state-changed" ? { process, ...event } : [],
     );
     const own = states.findLast(({ process }) => process === name);
-    // A leader may not know yet that it has been replaced.
+    // A deposed leader may still consider itself the leader, so compare with the latest election of any replica.
     const leads = own === states.findLast(({ state }) => state === "leader");
     if (own !== undefined && leads === (role === "leader"))
       return { name, was: `${own.state} in term ${own.term}` };
@@ -41,8 +44,8 @@ export function victimIn(events: readonly TimelineEvent[], role: Role): Victim {
 }
 
 /**
- * Kills the process that has this role, and keeps it down. The supervisor resolves `leader` at the last moment, and
- * keeps it from handing over.
+ * Kills a process with this role, and keeps it down. For the leader, the supervisor picks the process at the last
+ * moment, and prevents a transfer of leadership in between.
  */
 export async function killByRole(market: Market, role: Role): Promise<Victim> {
   const logged = (): readonly TimelineEvent[] => readLoggedEvents(join(market.data, "logs"));

@@ -7,7 +7,10 @@ import { runWorkload, type WorkloadResult } from "./workload.ts";
 const facts = { position: 5, startNs: 0, endNs: 1 };
 const order = { number: 0, lines: [{ name: "A", quantity: 1 }] };
 
-/** One client looks up, orders, looks up and queries. `faults` replaces calls of a correct market. */
+/**
+ * Runs a workload of one client (look-up, order, look-up, order query) against a stub market. `faults` overrides
+ * methods of the stub, which is otherwise correct.
+ */
 function runWith(faults: Readonly<Record<string, () => unknown>>): Promise<WorkloadResult> {
   const market = {
     item: () => ({ kind: "found", facts }),
@@ -19,7 +22,7 @@ function runWith(faults: Readonly<Record<string, () => unknown>>): Promise<Workl
   return runWorkload(market as unknown as BazaarClient, [rounds], new AbortController().signal);
 }
 
-test("a stale look-up, a lost order and a changed order are wrong answers", async () => {
+test("the latency workload counts a stale look-up, a lost order and an altered order as wrong answers", async () => {
   assert.equal((await runWith({})).mismatches, 0);
   for (const [call, reply] of [
     ["item", { kind: "found", facts: { ...facts, position: 4 } }],
@@ -29,7 +32,7 @@ test("a stale look-up, a lost order and a changed order are wrong answers", asyn
     assert.equal((await runWith({ [call]: () => reply })).mismatches, 1);
 });
 
-test("a request without an answer ends the workload, and a refused order ends the experiment", async () => {
+test("the latency workload stops and counts an error when a request gets no answer, and throws when an order is refused", async () => {
   const failure = new ClientFailure("unreachable", "no reply", { definite: true });
   const { errors, firstError, requests } = await runWith({ order: () => Promise.reject(failure) });
   assert.deepEqual([errors, firstError, requests.lookup?.count], [1, "no reply", 1]);

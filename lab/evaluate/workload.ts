@@ -1,6 +1,6 @@
 /**
- * The clients of the latency experiment. Unlike those of `shop`, they draw all their rounds beforehand. So the number of
- * orders can be announced, and fitted to a market's stock.
+ * The simulated clients of the latency experiment. Unlike the clients of `shop`, they make all random choices in
+ * advance, so that the number of orders can be announced and kept within the market's stock.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { BazaarClient } from "../../src/client/client.ts";
@@ -21,7 +21,7 @@ interface Round {
   readonly orders: boolean;
 }
 
-/** The rounds of each client. */
+/** For each client, the sequence of look-ups and orders that it will send. */
 export type Workload = readonly (readonly Round[])[];
 
 export interface WorkloadResult {
@@ -35,7 +35,10 @@ export interface WorkloadResult {
   readonly mismatches: number;
 }
 
-/** The same arguments give the same workload. */
+/**
+ * Draws `rounds` random look-ups for each client, each followed by an order with the given probability. The result is
+ * deterministic.
+ */
 export function drawWorkload(items: readonly string[], probability: number, rounds: number): Workload {
   const random = seededRandom(Math.round(probability * 100));
   const draw = (): Round => ({
@@ -46,8 +49,9 @@ export function drawWorkload(items: readonly string[], probability: number, roun
 }
 
 /**
- * All clients stop at the first request that fails despite the library's retries. It rejects if an order is refused,
- * because the latencies would no longer reflect the planned order probability.
+ * Runs all clients of a workload concurrently, and returns their latencies. They all stop at the first request that
+ * fails despite the client library's retries. Rejects if an order is refused, because the latencies would no longer
+ * reflect the planned order probability.
  */
 export async function runWorkload(
   market: Pick<BazaarClient, "item" | "order" | "orderByNumber">,

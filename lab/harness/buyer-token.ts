@@ -1,6 +1,6 @@
 /**
- * Buyers' tokens (docs/access.md), signed for the load and verified by a peer. Both use `node:crypto` directly, which
- * is several times as fast as a library on Web Crypto.
+ * Signs and verifies buyers' tokens (docs/access.md): load generators sign them, and a system that Bazaar is compared
+ * with verifies them. Both use `node:crypto` directly, which is several times as fast as a library on Web Crypto.
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
 
@@ -12,7 +12,7 @@ const decodePart = (part: string): Readonly<Record<string, unknown>> =>
 const signature = (signed: string, secret: string): string =>
   createHmac("sha256", secret).update(signed).digest("base64url");
 
-/** Compares in a time that does not depend on where the texts differ. */
+/** Compares two secrets in constant time. */
 export function isSameSecret(given: string, expected: string): boolean {
   const [a, b] = [Buffer.from(given), Buffer.from(expected)];
   return a.length === b.length && timingSafeEqual(a, b);
@@ -25,7 +25,10 @@ export function buyerToken(secret: string, customer: string, expiresAtMs: number
   return `${signed}.${signature(signed, secret)}`;
 }
 
-/** The customer, or `undefined` if the token is not signed with this secret or has expired. */
+/**
+ * Verifies a buyer's token and returns its customer id, or `undefined` if the token is not signed with this secret or
+ * has expired.
+ */
 export function buyerOf(token: string, secret: string, nowMs: number): string | undefined {
   const [header = "", claims = "", given = ""] = token.split(".");
   if (!isSameSecret(given, signature(`${header}.${claims}`, secret))) return undefined;

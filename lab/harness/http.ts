@@ -1,4 +1,7 @@
-/** Plain HTTP: a request is sent exactly as given, and only once. */
+/**
+ * Low-level HTTP helpers for tests and experiments. Unlike the client library, they send a request exactly as given,
+ * and never retry.
+ */
 import { type IncomingMessage, request as send } from "node:http";
 import { connect } from "node:net";
 import { text as readText } from "node:stream/consumers";
@@ -27,7 +30,10 @@ export interface Request {
   readonly answerWithinMs?: number;
 }
 
-/** Send a request over a connection of its own. `fetch` would take several times the processor time. */
+/**
+ * Sends one HTTP request over a new connection. It uses `node:http`, because `fetch` takes several times as much CPU
+ * time.
+ */
 export async function call(url: string, request: Request = {}): Promise<Answer> {
   const { body, text = body === undefined ? undefined : JSON.stringify(body) } = request;
   const { method = text === undefined ? "GET" : "POST", type = "application/json", key, token } = request;
@@ -47,14 +53,17 @@ export async function call(url: string, request: Request = {}): Promise<Answer> 
   return { status: reply.statusCode ?? 0, headers: received, body: answer, tookMs };
 }
 
-/** The reply's `data`. Throws if it is an error. */
+/** Parses a reply's JSON body and returns its `data` field. Throws unless the status is 200 and that field exists. */
 export function dataOf(answer: Answer): Readonly<Record<string, unknown>> {
   const { data } = JSON.parse(answer.body) as { data?: Readonly<Record<string, unknown>> };
   if (answer.status === 200 && data !== undefined) return data;
   throw new Error(`status ${answer.status}: ${answer.body}`);
 }
 
-/** A metric by process, summed over its other labels. A process that is too busy to respond is missing. */
+/**
+ * Reads one metric from /metrics, keyed by process and summed over its other labels. A process that is too busy to
+ * respond is missing from the result.
+ */
 async function scrape(url: string, name: string): Promise<ReadonlyMap<string, number>> {
   const { body } = await call(`${url}/metrics`);
   const series = new Map<string, number>();
@@ -66,7 +75,7 @@ async function scrape(url: string, name: string): Promise<ReadonlyMap<string, nu
   return series;
 }
 
-/** A metric by process, once at least `processes` of them report it. */
+/** Polls /metrics until at least `processes` processes report the metric `name`, and returns its value for each. */
 export function seriesOf(url: string, name: string, processes = 0): Promise<ReadonlyMap<string, number>> {
   return eventually(`${name} of ${processes} processes`, async () => {
     const series = await scrape(url, name);
@@ -74,17 +83,19 @@ export function seriesOf(url: string, name: string, processes = 0): Promise<Read
   });
 }
 
-/** The sum of a metric over all processes, once at least `processes` of them report it. */
+/**
+ * Polls /metrics until at least `processes` processes report the metric `name`, and returns the sum of their values.
+ */
 export async function metric(url: string, name: string, processes = 0): Promise<number> {
   return [...(await seriesOf(url, name, processes)).values()].reduce((sum, value) => sum + value, 0);
 }
 
-/** Wait until a line of the metrics matches. */
+/** Polls /metrics until its text matches the pattern `line`. */
 export async function untilMetric(url: string, line: RegExp): Promise<void> {
   await eventually(`${line}`, async () => line.test((await call(`${url}/metrics`)).body));
 }
 
-/** Send these bytes, and read until the server closes the connection. */
+/** Sends raw bytes to a local port, and returns everything received until the server closes the connection. */
 export async function sendRaw(port: number, bytes: string | Uint8Array): Promise<string> {
   const socket = connect(port, "127.0.0.1");
   try {
@@ -92,7 +103,7 @@ export async function sendRaw(port: number, bytes: string | Uint8Array): Promise
     socket.setEncoding("latin1").on("data", (text: string) => {
       received += text;
     });
-    // A server may close the connection while we still write. The bytes received until then are the result.
+    // Ignore write errors: the server may close the connection early, and what it sent until then is still the result.
     socket.on("error", () => undefined);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     socket.once("close", () => resolve());

@@ -1,7 +1,7 @@
 /**
- * A market of real processes, for tests, benchmarks and fault injection: `up` in a process of its own, with a
- * directory of its own, on a free port. Faults reach its processes from outside, mostly as signals. Nothing remains
- * after `close`, nor after this process has ended in any way.
+ * Runs a market of real processes for tests, benchmarks and fault injection: `bazaar up` as a child process, with its
+ * own directory, on a free port. Faults are injected from outside, mostly as signals. The processes and the directory
+ * are cleaned up by `close`, or when the calling process ends in any way.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import {
@@ -37,9 +37,9 @@ import { eventually, poll } from "./wait.ts";
 
 export type ProcessRow = ClusterStatus["processes"][number];
 
-/** Omitted options have the defaults of `up`. */
+/** How to start a test market. An omitted option has the default of `bazaar up`. */
 export interface MarketOptions {
-  /** Runs the market in one process, which starts at a third of the cost. */
+  /** Runs the whole market in one process, whose startup costs about a third as much as a cluster's. */
   readonly standalone?: boolean;
   readonly orders?: number;
   readonly frontends?: number;
@@ -50,19 +50,19 @@ export interface MarketOptions {
   readonly logSegment?: number;
   /** The content of a market file, with which the market is created. */
   readonly definition?: object;
-  /** The `bin/bazaar.mjs` of another checkout, whose `up` runs instead of this one's. */
+  /** Runs the market from another checkout, such as an older release: the path of that checkout's `bin/bazaar.mjs`. */
   readonly entry?: string;
   /** Further flags for `up`. */
   readonly words?: readonly string[];
-  /** Called before the first start, to fill the data directory. A promise is awaited. */
+  /** Called before the market's first start, to put files into its data directory. It may be async. */
   readonly prepare?: (data: string) => unknown;
   /** Where the market's directory is created; default: the system's temporary directory. */
   readonly parent?: string;
-  /** An existing directory for the market, which is not removed in the end. */
+  /** An existing directory to use instead of a temporary one. `close` does not remove it. */
   readonly directory?: string;
   /** The maximum number of open files and connections of each process (`ulimit -n`). */
   readonly openFilesMax?: number;
-  /** Variables to add to the environment of this process. */
+  /** Additional environment variables for the market's processes. */
   readonly environment?: Readonly<Record<string, string>>;
   /**
    * For a market that will never become ready: the start is complete when the output of `up` matches this. The market
@@ -70,8 +70,9 @@ export interface MarketOptions {
    */
   readonly isReadyWhen?: RegExp;
   /**
-   * How long `status` asks again while a local process that is not paused is too busy to answer. The supervisor shows
-   * the previous status of such a process. Default: 0, because waiting would shift faults and measurements.
+   * How long `Market.status` retries while a local, unpaused process is too busy to report. For such a process the
+   * supervisor returns an outdated status. The default is 0, because waiting would delay injected faults and
+   * measurements.
    */
   readonly freshStatusWithinMs?: number;
 }
@@ -79,15 +80,21 @@ export interface MarketOptions {
 const startWithinMs = 120_000;
 const stopWithinMs = 30_000;
 const comparedWithinMs = 60_000;
-/** A leader hands over after ten seconds, but never to a replica that answers slowly. So the wait needs a timeout. */
+/**
+ * How long to wait for the preferred replica to become leader. A leader hands over after ten seconds, but never to a
+ * replica that answers slowly.
+ */
 const transferWithinMs = 15_000;
 const logLinesShown = 25;
-/** This process reserves the public ports. A reservation by `up` would end with `stop`, and another market could take the port. */
+/**
+ * Reserves ports for test markets. The calling process holds the reservations: if `up` held them, they would end with
+ * `stop`, and another market could take the port before a restart.
+ */
 const publicPorts = new PortBlocks(Math.random);
 
 /**
- * Stops `up` (process $0, with $1 on its command line) and removes the directory $2 when standard input ends: when
- * the process that started the market has ended without closing it.
+ * A watchdog shell script that cleans up if the process that started a market ends without closing it. When its
+ * standard input ends, it stops `up` (pid $0, provided that its command line contains $1) and removes the directory $2.
  */
 const guardScript = `
 cat > /dev/null
@@ -109,11 +116,11 @@ export class Market {
   #output: Output = { stdout: "", stderr: "" };
   #url = "";
   #timeline: Timeline | undefined;
-  /** The ids of all processes that a status has shown. */
+  /** The pid of every market process that has appeared in a status, so that `close` can kill leftovers. */
   readonly #seen = new Set<number>();
-  /** The ids of processes that were ended without the supervisor. */
+  /** The pids of processes that the caller killed directly, not through the supervisor. Their exits are expected. */
   readonly #ended = new Set<number>();
-  /** The ids of processes that were paused without the supervisor. */
+  /** The pids of processes that the caller paused directly with SIGSTOP, not through the supervisor. */
   readonly #paused = new Set<number | null>();
 
   private constructor(options: MarketOptions) {
@@ -125,7 +132,7 @@ export class Market {
     this.data = join(this.directory, "data");
   }
 
-  /** Resolves when the market is ready. */
+  /** Starts a new market, and resolves when it is ready for requests. */
   static async start(options: MarketOptions = {}): Promise<Market> {
     const market = new Market(options);
     try {
@@ -142,7 +149,8 @@ export class Market {
   }
 
   /**
-   * Start the market again after `stop`, with the same data and port. Returns the milliseconds until it was ready.
+   * Starts the market's processes; after `stop`, with the same data and port. Returns the milliseconds until the market
+   * was ready.
    */
   async up(options: MarketOptions = this.#options): Promise<number> {
     this.#options = options;
@@ -150,17 +158,18 @@ export class Market {
     const started = performance.now();
     const port = this.#url === "" ? await publicPorts.choose(internalHost) : this.port;
     const words = [options.entry ?? entry, "up", "--data", this.data, "--port", `${port}`, ...this.#flags()];
-    // The console's default port would lie in the block of another market.
+    // Reserve a port for the web console too: its default port could fall into a range reserved for another test
+    // market.
     if (!words.includes("--console")) words.push("--console", `${await publicPorts.choose(internalHost)}`);
     const { openFilesMax, environment, directory } = options;
-    // A shell sets the limit, and then runs the command with `exec`.
+    // To limit open files, start through a shell that runs `ulimit` and then replaces itself with the command.
     const limited =
       openFilesMax === undefined ? [] : ["sh", "-c", `ulimit -n ${openFilesMax} && exec "$0" "$@"`];
     const [command = "", ...rest] = [...limited, process.execPath, ...words];
     const child = spawn(command, rest, {
       stdio: ["ignore", "pipe", "pipe"],
       env: { ...ownEnvironment(), ...environment },
-      // Ctrl-C must reach only this process, which may still need the market.
+      // Use a separate process group, so that Ctrl-C reaches only the calling process, which may still need the market.
       detached: true,
     });
     const { promise, resolve: exited } = Promise.withResolvers<number | null>();
@@ -214,12 +223,12 @@ export class Market {
     return Number(new URL(this.#url).port);
   }
 
-  /** What `up` has written since it was last started. */
+  /** The stdout and stderr of `bazaar up` since its latest start. */
   get said(): string {
     return this.#output.stdout + this.#output.stderr;
   }
 
-  /** The supervisor's process. */
+  /** The child process that runs `bazaar up`, which is the market's supervisor. */
   get supervisor(): ChildProcess {
     if (this.#child === undefined) throw new Error("the market was not started");
     return this.#child;
@@ -230,7 +239,7 @@ export class Market {
     return this.#exited;
   }
 
-  /** A path in the market's directory. */
+  /** Returns the path of the file `name` in the market's temporary directory. */
   file(name: string): string {
     return join(this.directory, name);
   }
@@ -239,7 +248,10 @@ export class Market {
     return join(this.data, name);
   }
 
-  /** Move the files of a replica, which must not be running, to another file system. */
+  /**
+   * Moves a stopped replica's directory into `folder`, which may be on another file system, and leaves a symbolic link
+   * behind.
+   */
   moveReplica(name: string, folder: string): void {
     const directory = this.replicaDirectory(name);
     cpSync(directory, join(folder, name), { recursive: true });
@@ -247,13 +259,13 @@ export class Market {
     symlinkSync(join(folder, name), directory);
   }
 
-  /** The name that the market's processes put into their handshakes. */
+  /** The cluster's name from cluster.json, which the market's processes send in their handshakes. */
   get cluster(): string {
     const file: unknown = JSON.parse(readFileSync(join(this.data, "cluster.json"), "utf8"));
     return (file as { cluster: string }).cluster;
   }
 
-  /** Send a request to the supervisor. A refusal is thrown. */
+  /** Sends a control request to the market's supervisor. Throws if the supervisor refuses it. */
   async ask(request: ControlRequest): Promise<Exclude<ControlReply, { kind: "refused" }>> {
     const reply = await askSupervisor(this.data, request);
     if (reply.kind === "refused") throw new Error(reply.message);
@@ -286,7 +298,7 @@ export class Market {
     return (await this.status()).processes.filter((row) => row.role === role);
   }
 
-  /** The address of each front-end itself, without the public port. */
+  /** The direct URL of each front-end, which bypasses the market's shared public port. */
   async frontendUrls(): Promise<readonly string[]> {
     return (await this.processes("frontend")).map(({ address, port }) => `http://${address}:${port}`);
   }
@@ -303,14 +315,20 @@ export class Market {
     });
   }
 
-  /** Whether the replica with the highest id leads. Any other leader hands over to it after a while. */
+  /**
+   * Whether the leader is the preferred replica, the one with the highest id. Any other leader transfers leadership to
+   * it after a while.
+   */
   async hasPreferredLeader(): Promise<boolean> {
     const { leader, processes } = await this.status();
     const [preferred] = processes.filter(({ role }) => role === "order").sort((a, b) => b.id - a.id);
     return preferred?.name === leader;
   }
 
-  /** With the embedded log, wait for the preferred replica to lead. Continues regardless after `transferWithinMs`. */
+  /**
+   * Waits up to `transferWithinMs` for the preferred replica to become leader, and returns even if it does not. Does
+   * nothing if the log is in etcd or PostgreSQL.
+   */
   async awaitPreferredLeader(): Promise<void> {
     if ((await this.status()).engine === "embedded")
       await poll(() => this.hasPreferredLeader(), transferWithinMs);
@@ -323,8 +341,8 @@ export class Market {
   }
 
   /**
-   * Wait until all processes run, all replicas follow one leader, and all have applied everything that any of them had
-   * applied at the call.
+   * Waits until all processes are running, all replicas follow one leader, and every replica and catalog has reached
+   * the highest position that any process had when this was called.
    */
   async untilHealthy(withinMs = 60_000): Promise<ClusterStatus> {
     let cluster = await this.status();
@@ -342,12 +360,16 @@ export class Market {
     throw new Error(`${what}: ${rows.join("; ")}`);
   }
 
-  /** Record the market's events, from the first call on, until it stops. */
+  /**
+   * Returns the timeline of the market's events. The first call starts the recording, which lasts until the market
+   * stops.
+   */
   async watch(): Promise<Timeline> {
     if (this.#timeline !== undefined) return this.#timeline;
     const timeline = Timeline.watch(this.data);
     this.#timeline = timeline;
-    // The supervisor handles requests in order: when it replies to this one, the recording has begun.
+    // The supervisor handles requests in sequence, so its reply to this status request proves that the recording has
+    // begun.
     for (const { name, pid } of (await this.status()).processes) {
       const event = { kind: "process-started", pid: pid ?? 0 } as const;
       if (pid !== null) timeline.add({ at: Date.now(), process: name, event });
@@ -355,12 +377,15 @@ export class Market {
     return timeline;
   }
 
-  /** Marks the exit of this process as expected. */
+  /** Tells `unexpectedEnds` not to report the exit of the process with this pid. */
   expectExit(pid: number | null): void {
     if (pid !== null) this.#ended.add(pid);
   }
 
-  /** Exits that nobody caused. Logs are limited: for long runs, pass the events of a timeline. */
+  /**
+   * Describes the process exits that the caller did not cause. By default it reads the log files, whose size is
+   * limited; after a long run, pass the events of `watch` instead.
+   */
   async unexpectedEnds(events = readLoggedEvents(join(this.data, "logs"))): Promise<readonly string[]> {
     return unexpectedExits(events, this.#ended);
   }
@@ -413,7 +438,7 @@ export class Market {
     return struck;
   }
 
-  /** Kill a process, which stays down until `start`. */
+  /** Kills a process, and tells the supervisor not to restart it until `start` is called. */
   async hold(name: string): Promise<void> {
     await this.ask({ verb: "kill", name, stayDown: true });
     await eventually(`${name} to be down`, async () => {
@@ -431,7 +456,10 @@ export class Market {
     return await bazaar(subcommand, ...words, "--data", this.data);
   }
 
-  /** Compare the replicas with `check`. Returns what it found, or an empty text. */
+  /**
+   * Compares the replicas by running `bazaar check`. Returns its output if the check fails, or "" if the replicas
+   * agree.
+   */
   async differences(...words: readonly string[]): Promise<string> {
     let said = "";
     const code = await poll(async () => {
@@ -443,7 +471,10 @@ export class Market {
     return code === "0" ? "" : said;
   }
 
-  /** The last events and log lines of all processes. */
+  /**
+   * Returns diagnostic text for a failed test: the output of `up`, the recent events, and the last log lines of each
+   * process.
+   */
   describe(): string {
     const logs = join(this.data, "logs");
     const files = existsSync(logs) ? readdirSync(logs).sort() : [];
@@ -466,7 +497,7 @@ export class Market {
     this.#guard?.kill("SIGKILL");
   }
 
-  /** Stop the market, and remove its directory unless that was given. */
+  /** Stops the market and removes its directory, unless the caller supplied that as `MarketOptions.directory`. */
   async close(): Promise<void> {
     await this.stop();
     for (const pid of this.#seen) if (commandLineIncludes(pid, this.data)) process.kill(pid, "SIGKILL");
@@ -474,7 +505,7 @@ export class Market {
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   }
 
-  /** The ids of all processes that this market has had, as far as known. */
+  /** The pids of all the market's processes that have appeared in any status so far. */
   get pidsSeen(): readonly number[] {
     return [...this.#seen];
   }

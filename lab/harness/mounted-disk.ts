@@ -1,10 +1,10 @@
-/** File systems that tests mount, which needs root. */
+/** Cleans up file systems that tests have mounted. Mounting and unmounting need root. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 
 /**
- * Unmounts and removes `path` when the returned function is called, and at the latest when this process ends. Works
- * also while files are open. `before`: a shell command that runs first, with the path as `$0`.
+ * Returns a function that unmounts and removes `path`, even while files in it are open. If the function is never
+ * called, the same happens when this process ends. `before` is a shell command that runs first, with the path as `$0`.
  */
 export function unmountAtEnd(path: string, before = ":"): () => Promise<void> {
   // The shell is detached, so that a signal to this process group does not reach it.

@@ -6,15 +6,18 @@ import { fileURLToPath } from "node:url";
 import { isOperatorsVariable } from "../../src/lib/command-line/setting.ts";
 import { programFolder } from "../../src/lib/module-url.ts";
 
-/** This process's environment without an operator's settings, which would lead to that operator's log or archive. */
+/**
+ * This process's environment without the variables that configure Bazaar, so that a test market cannot connect to a
+ * developer's real log store or backup archive.
+ */
 export function ownEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !isOperatorsVariable(name)));
 }
 
-/** The script of the command `bazaar`, for `process.execPath`. */
+/** The path of the `bazaar` command's script, to be run with `process.execPath`. */
 export const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
 
-/** The timeout of a command. `check --deep` can take this long after hours of load. */
+/** The timeout for running a `bazaar` subcommand. It is long because `check --deep` is slow after hours of load. */
 const commandWithinMs = 180_000;
 
 export interface Output {
@@ -27,7 +30,7 @@ export interface CommandResult extends Readonly<Output> {
   readonly code: number | null;
 }
 
-/** What the process writes from now on. */
+/** Collects a child process's stdout and stderr from now on. The returned object is updated as output arrives. */
 export function outputOf(child: ChildProcess): Output {
   const output = { stdout: "", stderr: "" };
   for (const name of ["stdout", "stderr"] as const) {
@@ -45,7 +48,10 @@ export async function exitOf(child: ChildProcess): Promise<CommandResult> {
   return { code, ...output };
 }
 
-/** Run a subcommand of the command line. If it does not end, it is killed, and its code is `null`. */
+/**
+ * Runs `bazaar` with these arguments. If it does not exit within `commandWithinMs`, it is killed, and the result's
+ * `code` is `null`.
+ */
 export async function bazaar(...words: readonly string[]): Promise<CommandResult> {
   const limit = { timeout: commandWithinMs, killSignal: "SIGKILL", env: ownEnvironment() } as const;
   return await exitOf(spawn(process.execPath, [entry, ...words], limit));
@@ -64,7 +70,10 @@ export function isAlive(pid: number): boolean {
   }
 }
 
-/** Whether the process has `mark` on its command line. Otherwise the system has reused the id for another process. */
+/**
+ * Whether the command line of process `pid` contains `mark`. Callers use this to make sure that a pid has not been
+ * reused by an unrelated process.
+ */
 export function commandLineIncludes(pid: number, mark: string): boolean {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(mark);

@@ -1,4 +1,7 @@
-/** Splits what a front-end sends on one connection into replies, for load that must cost less than Node's HTTP client. */
+/**
+ * A minimal parser that splits the bytes from a front-end's connection into HTTP replies. Load generators use it
+ * because it takes less CPU time than Node's HTTP client.
+ */
 
 export interface RawReply {
   readonly status: number;
@@ -6,7 +9,10 @@ export interface RawReply {
   header(name: string): string | undefined;
 }
 
-/** Returns a function for the connection's data, decoded as latin1. Every reply must have a `Content-Length`. */
+/**
+ * Returns a handler for a socket's data, which must be decoded as latin1. It calls `each` for every complete reply.
+ * Every reply must have a `Content-Length`.
+ */
 export function replySplitter(each: (reply: RawReply) => void): (text: string) => void {
   let received = "";
   return (text) => {

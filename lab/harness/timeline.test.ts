@@ -14,12 +14,12 @@ const exited = (code: number | null, signal: string | null, wanted = false): Eve
 
 const cases: readonly (readonly [name: string, events: TimelineEvent[], found: readonly string[]])[] = [
   [
-    "a process that exits by itself is a finding",
+    "unexpectedExits reports a process that exits by itself",
     eventsOf(["order-1", started(10)], ["order-1", exited(1, null)]),
     ["order-1 (process 10) exited unexpectedly with code 1"],
   ],
   [
-    "a process that was killed or stopped on purpose is none, and the unexpected exit of its successor is one",
+    "unexpectedExits ignores deliberate kills and stops, but reports a later crash of the restarted process",
     eventsOf(
       ["order-1", started(99)],
       ["order-1", exited(null, "SIGKILL")],
@@ -34,12 +34,12 @@ const cases: readonly (readonly [name: string, events: TimelineEvent[], found: r
     ["order-1 (process 11) exited unexpectedly with SIGSEGV"],
   ],
   [
-    "a process that restarts itself to get a higher incarnation is none",
+    "unexpectedExits ignores a process that exits in order to restart with a higher incarnation number",
     eventsOf(["order-1", started(10)], ["order-1", { kind: "life-outlived" }], ["order-1", exited(1, null)]),
     [],
   ],
   [
-    "a process that its supervisor stops restarting is one, whoever killed it",
+    "unexpectedExits reports a process that its supervisor has given up restarting",
     eventsOf(["catalog-1", { kind: "process-failed", message: "it exited five times" }]),
     ["catalog-1 is not restarted any more: it exited five times"],
   ],
@@ -49,7 +49,7 @@ for (const [name, events, found] of cases) {
   test(name, () => assert.deepEqual(unexpectedExits(events, new Set([99])), found));
 }
 
-test("`find` resolves to the next matching event, or to undefined after the time limit", async () => {
+test("Timeline.find resolves to the next matching event, or to undefined after its timeout", async () => {
   const timeline = new Timeline();
   const [first, other, second] = eventsOf(
     ["order-1", started(1)],

@@ -1,4 +1,7 @@
-/** The events of a market's processes, as `watch` shows them, and which of their exits nobody caused. */
+/**
+ * Records the events of a market's processes, as `bazaar watch` shows them, and finds process exits that the test did
+ * not cause.
+ */
 import { watchSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
 import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 
@@ -12,7 +15,7 @@ const unrecordedKinds: readonly Event["kind"][] = ["entries-committed", "items-i
 
 export class Timeline {
   readonly events: TimelineEvent[] = [];
-  /** Why events may be missing. */
+  /** Notes on why events may be missing from this timeline, such as a closed connection. */
   readonly #gaps: string[] = [];
   readonly #listeners = new Set<(event: TimelineEvent) => void>();
 
@@ -36,7 +39,9 @@ export class Timeline {
     for (const listen of [...this.#listeners]) listen(event);
   }
 
-  /** The first event from now on that matches; `undefined` after `withinMs`. */
+  /**
+   * Waits for the next event for which `matches` is true. Resolves to `undefined` if none arrives within `withinMs`.
+   */
   async find(
     matches: (event: TimelineEvent) => boolean,
     withinMs: number,
@@ -53,7 +58,7 @@ export class Timeline {
     return found;
   }
 
-  /** The next event of this kind from this process. Throws after a minute. */
+  /** Waits for the next event of this kind from the process `name`. Throws if none arrives within a minute. */
   async next<Kind extends Event["kind"]>(name: string, kind: Kind): Promise<EventOf<Kind>> {
     const found = await this.find((one) => one.process === name && one.event.kind === kind, nextWithinMs);
     if (found === undefined) throw new Error(`timed out waiting for ${kind} of ${name}`);
@@ -66,7 +71,7 @@ export class Timeline {
     return found.map(({ event }) => event as EventOf<Kind>);
   }
 
-  /** The last events, and what is known to be missing. */
+  /** Formats the most recent events for a failure message, followed by notes on any events that were missed. */
   describe(): string {
     const lines = this.events.slice(-linesShown).map(({ at, process, event }) => {
       return `${new Date(at).toISOString()} ${process} ${JSON.stringify(event)}`;
@@ -76,8 +81,8 @@ export class Timeline {
 }
 
 /**
- * Describes processes that exited although nobody had ended them, and processes that are not restarted any more.
- * `ended`: the ids of processes that were ended without the supervisor.
+ * Describes processes that exited although nobody had stopped or killed them, and processes that the supervisor has
+ * given up restarting. `ended` has the pids that the caller killed directly.
  */
 export function unexpectedExits(events: readonly TimelineEvent[], ended: ReadonlySet<number>): string[] {
   const pids = new Map<string, number>();

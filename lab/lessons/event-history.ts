@@ -1,4 +1,4 @@
-/** The events of a market, with functions to search for them in order. */
+/** Searches a market's past events by kind and time, for the checks of the lessons. */
 import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 
 type Event = TimelineEvent["event"];
@@ -20,7 +20,10 @@ export class EventHistory {
     this.#ofKind = Map.groupBy(events, ({ event }) => event.kind);
   }
 
-  /** All events of a kind after a time; none if the time is `undefined`. */
+  /**
+   * Returns all events of this kind after `atMs`. Returns none if `atMs` is `undefined`, which callers pass when the
+   * preceding step has not happened.
+   */
   after<Kind extends Event["kind"]>(atMs: number | undefined, kind: Kind): readonly EventOf<Kind>[] {
     if (atMs === undefined) return [];
     const all = (this.#ofKind.get(kind) ?? []) as readonly EventOf<Kind>[];
@@ -55,7 +58,7 @@ export class EventHistory {
     return this.next(atMs, "state-changed", ({ event }) => event.state === "leader");
   }
 
-  /** The first time after `atMs` that the current leader was killed. */
+  /** Finds the first kill after `atMs` whose victim was the leader at that moment. */
   leaderKilled(atMs: number): EventOf<"process-killed"> | undefined {
     return this.next(
       atMs,

@@ -1,6 +1,6 @@
 /**
- * Collects what a lesson checks in a running market: events from the processes' logs, and the orders that name a
- * lesson, with their results, from the replicated log.
+ * Collects the evidence from which `bazaar lesson` judges a reader's progress: events from the processes' log files,
+ * and, from the replicated log, the orders whose `reference` names a lesson, with their results.
  */
 
 import { join, resolve } from "node:path";
@@ -32,8 +32,8 @@ function requestOf(
 }
 
 /**
- * Reads the lessons' requests from the log. Returns `undefined` if the log's beginning was dropped: the results can
- * only be computed by replaying the whole log.
+ * Reads the order requests that name a lesson from a replica's log. Returns `undefined` if the log has been compacted,
+ * because the requests' results can only be computed by replaying it from the start.
  */
 async function readRequests(
   files: ReplicaFiles,
@@ -53,7 +53,10 @@ async function readRequests(
   return first === 1 ? requests : undefined;
 }
 
-/** Throws `NotRunning`, or a `CommandFailure` that says why the market cannot be examined. */
+/**
+ * Collects a running market's status, events, and order requests with one of `references`. Throws `NotRunning`, or a
+ * `CommandFailure` that says why the market cannot be examined.
+ */
 export async function gatherEvidence(data: string, references: readonly string[]): Promise<Evidence> {
   const cluster = await askStatus(data);
   const events = new EventHistory(readLoggedEvents(join(resolve(data), "logs")));

@@ -1,15 +1,15 @@
 /**
- * The lessons of docs/course, and how to detect that a reader has completed one. Each lesson begins with an order
- * that names it in its `reference`. The other steps are events around that order, found in the market's events and
- * its log. So steps of one lesson never count for another, and neither the reader's pace nor other activity matters.
- * Pure: evidence.ts collects the data.
+ * Defines the lessons of docs/course, and how to detect that a reader has completed one. Each lesson begins with an
+ * order that names it in its `reference`. The other steps are events around that order, found in the market's events
+ * and its log. So steps of one lesson never count for another, and neither the reader's pace nor other activity
+ * matters. This module is pure; evidence.ts collects the data.
  */
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { EventHistory } from "./event-history.ts";
 
-/** A request for an order that names a lesson, from the log. */
+/** An order request from the replicated log whose `reference` names a lesson. */
 export interface Request {
-  /** The leader's clock, in Unix milliseconds. */
+  /** When the leader logged the request, in Unix milliseconds by its clock. */
   readonly at: number;
   readonly reference: string | undefined;
   /** The request's id, which is equal for requests with the same idempotency key. */
@@ -48,7 +48,7 @@ export interface Lesson {
   readonly title: string;
   /** The lesson's page in docs/course. */
   readonly page: string;
-  /** The steps that must follow this order, in sequence. */
+  /** Returns the lesson's steps that must follow its first order, `order`, each marked as seen or missing. */
   steps(order: PlacedOrder, evidence: Evidence): readonly Step[];
 }
 
@@ -58,13 +58,16 @@ const stepBy =
     return { seen: found === undefined ? undefined : words(found), missing, by };
   };
 
-/** A step that the reader has to take; `missing` says how. */
+/**
+ * Builds a lesson step that the reader must perform. It counts as done if `found` is defined; otherwise the hint
+ * `missing` is shown.
+ */
 export const readerStep = stepBy("reader");
 
-/** A step that the market takes by itself. */
+/** Builds a lesson step that the market performs by itself, such as electing a leader. */
 export const marketStep = stepBy("market");
 
-/** The requests after an event; none if it has not happened. */
+/** Returns the order requests logged after the event `happened`, or none if that event is `undefined`. */
 export function requestsAfter(
   happened: { readonly at: number } | undefined,
   requests: readonly Request[],

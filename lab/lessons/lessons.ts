@@ -1,16 +1,22 @@
-/** The lessons of docs/course, in their order. Each works without the others. */
+/**
+ * The checks for the lessons of docs/course, starting with lesson 1. Each lesson can be done independently of the
+ * others.
+ */
 
 import { compareStates, replicaHashesOf } from "../../src/processes/replica/state-comparison.ts";
 import { entryRange } from "../../src/protocol/process-events.ts";
 import { type Lesson, marketStep, readerStep, replicasOf, requestsAfter } from "./lesson.ts";
 
 /**
- * `kill all` kills the replicas within this time. With separate commands, the first one would be back before the last
- * one is gone.
+ * Kills within this time count as simultaneous, as those of `kill all` are. With one command per replica, the first
+ * would have restarted before the last is killed.
  */
 const simultaneousKillMs = 1_000;
 
-/** A lost order is carried out only when it is sent again, which is after its 504. */
+/**
+ * How far before a lesson's order to look for its 504. If the first attempt never reached the log, the order appears
+ * there only at its retry, after the 504.
+ */
 const retriedWithinMs = 10 * 60_000;
 
 export const lessons: readonly Lesson[] = [

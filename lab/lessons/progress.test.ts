@@ -10,7 +10,7 @@ import { isMissing, progressOf, repairSteps } from "./progress.ts";
 type Told = readonly [process: string, event: TimelineEvent["event"]];
 type Asked = Partial<Request>;
 
-/** A sequence of events and requests, one second apart. */
+/** A test scenario: a sequence of process events and order requests. */
 type Story = readonly (Told | Asked)[];
 
 const isTold = (part: Told | Asked): part is Told => Array.isArray(part);
@@ -62,7 +62,7 @@ const stories: Readonly<Record<string, Story>> = {
 
 const atMs = 1_000_000;
 
-/** Whether the story completes the lesson, if its events are `everyMs` apart. */
+/** Whether the lesson counts as complete after the scenario `story`, with its parts `everyMs` apart. */
 function isDone(lesson: Lesson, story: Story, everyMs = 100): boolean {
   const parts = [leads("order-3", 1), ...story].map((part, i) => ({ part, at: atMs + i * everyMs }));
   const events = new EventHistory(
@@ -78,20 +78,20 @@ function isDone(lesson: Lesson, story: Story, everyMs = 100): boolean {
 for (const lesson of lessons) {
   const story = stories[lesson.page] ?? [];
   describe(lesson.title, () => {
-    test("the lesson is complete after all of its steps, at any pace, and incomplete if a step is missing", () => {
+    test("a lesson counts as complete after all of its steps, at any pace, and as incomplete if any one step is missing", () => {
       assert.ok(isDone(lesson, story));
       if (lesson.page !== "1-durable.md") assert.ok(isDone(lesson, story, 60_000));
       for (const i of story.keys()) assert.ok(!isDone(lesson, story.toSpliced(i, 1)), `without part ${i}`);
     });
 
-    test("the lesson can be completed after failed attempts, and then stays complete", () => {
+    test("a lesson counts as complete even if unfinished attempts precede and follow the successful one", () => {
       for (const i of story.keys())
         assert.ok(isDone(lesson, [...story.slice(0, i), ...story, ...story.slice(0, i)]));
     });
   });
 }
 
-test("the hint says that the reader's order was refused, or how to begin if no order was sent", () => {
+test("`bazaar lesson` tells the reader to send the lesson's order if there is none, and says so if that order was refused", () => {
   const [lesson] = lessons;
   assert.ok(lesson);
   const refused: Request = {
@@ -108,7 +108,7 @@ test("the hint says that the reader's order was refused, or how to begin if no o
   assert.match(missing([refused]) ?? "", /was refused/);
 });
 
-test("each fault that remains after a lesson gets a hint with the subcommand that repairs it", () => {
+test("a cut link, paused process or dead process that remains after a lesson produces a hint with the subcommand that repairs it", () => {
   const repairHint = (changed: object): string | undefined =>
     repairSteps({ ...cluster, ...changed }).find(isMissing)?.missing;
   assert.equal(repairHint({}), undefined);

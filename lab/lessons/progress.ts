@@ -20,8 +20,8 @@ function seenCount(steps: readonly Step[]): number {
 const isPlaced = (request: Request): request is PlacedOrder => request.outcome.kind === "placed";
 
 /**
- * The steps of the most advanced attempt, up to the first missing one. Among equally advanced attempts, the last one
- * counts.
+ * Returns a lesson's steps up to and including the first missing one. Each placed order that names the lesson starts an
+ * attempt; the attempt that got furthest is used, or the latest of several.
  */
 export function progressOf(lesson: Lesson, reference: string, evidence: Evidence): readonly Step[] {
   const requests = evidence.requests.filter((request) => request.reference === reference);
@@ -39,7 +39,10 @@ export function progressOf(lesson: Lesson, reference: string, evidence: Evidence
   return best.slice(0, seenCount(best) + 1);
 }
 
-/** Checks that everything broken for the lesson works again, because the next lesson uses the same market. */
+/**
+ * Returns a lesson's final steps, which check that the reader has repaired all faults, because the next lesson uses the
+ * same market.
+ */
 export function repairSteps({ processes, links, leader }: ClusterStatus): readonly Step[] {
   const states = new Set(processes.map(({ life }) => life));
   const subcommand = links

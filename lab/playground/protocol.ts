@@ -5,13 +5,13 @@
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { ShownEvent } from "../../src/ui/model/frames.ts";
 
-/** Both systems have these processes. */
+/** The processes of each simulated system; Bazaar and the course protocol have the same ones. */
 export const processNames = ["frontend-1", "catalog-1", "order-1", "order-2", "order-3"] as const;
 export type ProcessName = (typeof processNames)[number];
 /**
- * `leader` is the replica that leads, which may be a different replica in each system. A leader that was killed or
- * paused is soon replaced, so for `restart` and `resume` it means the replicas that are down or paused, if there are
- * any.
+ * The process that a fault or repair applies to. `leader` means each system's current leader. For `restart` and
+ * `resume`, it means the replicas that are down or paused, if there are any, because a killed or paused leader is soon
+ * replaced.
  */
 export type Target = ProcessName | "leader";
 
@@ -29,7 +29,7 @@ export const storyTitles = {
 } as const;
 export type StoryName = keyof typeof storyTitles;
 
-/** What a visitor does. Every action happens in both systems. */
+/** Something that the playground's user does. Every action is applied to both simulated systems. */
 export type Action =
   | { readonly kind: "look-up"; readonly item: ItemName }
   | { readonly kind: "buy"; readonly item: ItemName; readonly quantity: number }
@@ -40,7 +40,7 @@ export type Action =
   | { readonly kind: "cut"; readonly a: Target; readonly b: Target }
   /** `heal` repairs the links. `heal-all` also resumes and restarts the processes. */
   | { readonly kind: "heal" | "heal-all" }
-  /** Begins the story's next step. It is the only action that is taken before the story has ended. */
+  /** Begins the guided story's next step. While a story is in progress, all other actions are refused. */
   | { readonly kind: "next-step" };
 
 export type Request =
@@ -68,7 +68,7 @@ export interface View {
   readonly elapsedMs: number;
   /** The URL fragment, without `#`, that replays the run up to now. `undefined`: the run is too long for a link. */
   readonly link: string | undefined;
-  /** Present while `advance` repeats a link's actions. An action of the visitor ends the replay. */
+  /** Present while the run is replaying the actions of a link. Any action of the user ends the replay. */
   readonly replay: { readonly untilMs: number } | undefined;
   readonly buyers: number;
   readonly story: StoryView | undefined;
@@ -81,18 +81,30 @@ export type SystemName = "bazaar" | "published";
 export interface StoryView {
   readonly name: StoryName;
   readonly introduction: string;
-  /** Whether the published documents exclude the fault by assumption, and what they say. */
+  /**
+   * Whether the course project's documents rule out this story's fault by assumption, and a summary of what they
+   * assume.
+   */
   readonly assumption: { readonly isExcluded: boolean; readonly text: string };
-  /** `waiting`: time stands still until `next-step`. `ended`: the visitor may go on with any action. */
+  /**
+   * While `waiting`, simulated time stands still until a `next-step` action. Once `ended`, the user may perform any
+   * action.
+   */
   readonly state: "waiting" | "running" | "ended";
   /** The number of steps that have begun. */
   readonly begun: number;
-  /** All steps. A system's caption says what has happened, and grows while the step runs. */
+  /**
+   * Each step's title, with a caption per system that says what has happened there. A caption grows while its step
+   * runs.
+   */
   readonly steps: readonly ({ readonly title: string } & Readonly<Record<SystemName, string | undefined>>)[];
 }
 
 export interface SystemView {
-  /** This system's time since the run began, like all times here. In a story, one system may wait for the other. */
+  /**
+   * This system's simulated time since the run began; all times in this view use that origin. The two systems' times
+   * can differ, because in a story one may wait for the other.
+   */
   readonly nowMs: number;
   /** The hash of all events so far. A replay has the same hash. */
   readonly hash: number;
@@ -101,9 +113,12 @@ export interface SystemView {
   readonly messages: readonly MessageView[];
   readonly cache: CacheView;
   readonly logs: readonly LogView[];
-  /** The stock according to the most advanced replica, or to the published protocol's catalog. */
+  /**
+   * The current stock: in Bazaar according to the most advanced replica, in the course protocol according to its
+   * catalog.
+   */
   readonly stock: readonly StockView[];
-  /** The newest requests of the visitor and of the crowd, oldest first. */
+  /** The most recent requests of the user and of the automatic buyers, oldest first. */
   readonly requests: readonly RequestView[];
   /** The newest events, oldest first. */
   readonly events: readonly ShownEvent[];
@@ -114,9 +129,9 @@ export interface MessageView {
   readonly id: number;
   readonly from: ProcessName | "buyers";
   readonly to: ProcessName | "buyers";
-  /** A few words, such as `append 7`. */
+  /** The short text shown on the message in the diagram, such as `copy entry 7`. */
   readonly label: string;
-  /** `routine`: heartbeats, renewals of leases and the like. */
+  /** What the message is about. `routine` covers background traffic, such as heartbeats and lease renewals. */
   readonly topic: "order" | "read" | "replication" | "cache" | "election" | "routine";
   readonly sentMs: number;
   /** When the message arrives, or would have arrived. It is `undefined` while the message waits at a cut link. */
@@ -131,30 +146,39 @@ export interface StockView {
 
 export interface CacheView {
   readonly items: readonly StockView[];
-  /** The cache's lease, which the published protocol does not have. With 0 ms left, the front-end does not use its cache. */
+  /**
+   * The lease under which the front-end may use its cache; at 0 ms left, it bypasses the cache. `undefined` for the
+   * course protocol, which has no leases.
+   */
   readonly lease: { readonly leftMs: number; readonly lengthMs: number } | undefined;
 }
 
 export interface LogView {
   readonly process: ProcessName;
-  /** The last entries on the replica's disk. Consecutive routine entries, such as ticks, count as one with the last index. */
+  /**
+   * The last entries on the replica's disk. Consecutive entries without orders, such as clock ticks, are merged into
+   * one that has the last index.
+   */
   readonly entries: readonly EntryView[];
   /**
-   * The commit index. It is `undefined` in the published protocol, which has no commit point, and while the replica is
-   * down.
+   * The replica's commit index. It is `undefined` while the replica is down, and in the course protocol, which has no
+   * commit point.
    */
   readonly commitIndex: number | undefined;
 }
 
 export interface EntryView {
-  /** The entry's log index or, in the published protocol, its line number. */
+  /** The entry's log index or, in the course protocol, its line number in the log file. */
   readonly index: number;
-  /** Present if this stands for several routine entries, from this index up to `index`. */
+  /**
+   * Present if this view merges several consecutive entries without orders: the first one's index. `index` is the last
+   * one's.
+   */
   readonly firstIndex?: number;
   readonly term: number | undefined;
-  /** `repeat`: a request that an earlier entry contains too, with the same id. */
+  /** `repeat` marks a retried order, whose id already appears in an earlier entry. */
   readonly kind: "order" | "repeat" | "other";
-  /** A few words, such as `1 Lamp`. */
+  /** The short text shown for the entry, such as `1 Lamp`. */
   readonly label: string;
   /** The ids of the `RequestView`s that the entry contains. */
   readonly requests: readonly number[];
@@ -168,17 +192,19 @@ export interface RequestView {
   readonly sentMs: number;
   /** The answer, or `undefined` while the buyer still waits. */
   readonly answer: { readonly text: string; readonly isOk: boolean; readonly tookMs: number } | undefined;
-  /** For the visitor's requests to Bazaar, the steps as `watch --requests` prints them. */
+  /**
+   * The lines of the request's trace, as `watch --requests` prints them. Only the user's requests to Bazaar have one.
+   */
   readonly trace: readonly string[];
 }
 
 export interface VerdictView {
   /** `undecided`: the checker gave up, because too many orders have no answer. */
   readonly kind: "holds" | "broken" | "undecided";
-  /** One or two plain sentences. */
+  /** The verdict in one or two sentences for the user. */
   readonly text: string;
   /** The checker's own report of a violation, as preformatted text. */
   readonly proof: string | undefined;
-  /** The ids of the requests that show the violation. They stay in `SystemView.requests`. */
+  /** The ids of the requests that show the violation. These remain in `SystemView.requests` however old they get. */
   readonly requests: readonly number[];
 }

@@ -31,7 +31,7 @@ const sound: Evidence = {
   payments: [first, second, late],
 };
 
-test("the audit counts units in the item that owns the stock, and each payment as an order or a refund", () => {
+test("the rehearsal audit counts a sold bundle against its component's stock, and classifies each payment as ordered or refunded", () => {
   assert.deepEqual(audit(sound), {
     units: [{ item: "Hall", before: 10, restocked: 0, sold: 4, left: 6 }],
     payments: { received: 3, ordered: 1, retaken: 0, refundedTooLate: 1, refundedPaidTwice: 1 },
@@ -39,7 +39,7 @@ test("the audit counts units in the item that owns the stock, and each payment a
   });
 });
 
-test("the audit adds restocked units, and does not count a cancelled order as sold", () => {
+test("the rehearsal audit adds restocked units to the balance, and does not count a cancelled order as sold", () => {
   const changes = [
     ...sound.changes,
     { kind: "order-cancelled", stock: [{ id: 1, quantity: 4 }] },
@@ -77,7 +77,7 @@ const discrepancies: readonly (readonly [Partial<Evidence>, string])[] = [
 ];
 
 for (const [difference, problem] of discrepancies) {
-  test(`the audit reports that ${problem}`, () => {
+  test(`the rehearsal audit detects inconsistent evidence, and reports: ${problem}`, () => {
     const { problems } = audit({ ...sound, ...difference });
     assert(problems.includes(problem), problems.join("\n"));
   });

@@ -1,6 +1,7 @@
 /**
- * Accounts for every unit and every payment of a rehearsal. The evidence is what the market says afterwards: its items,
- * its orders and its feed. The shop contributes only the payments, and what it did with each.
+ * Audits a rehearsed sale: accounts for every unit and every payment. The evidence is what the market reports
+ * afterwards: its items, its orders and its change feed. The simulated shop contributes only the payments, and what it
+ * did with each.
  */
 import type { Item, Order } from "../../src/client/types.ts";
 
@@ -8,7 +9,10 @@ export interface Payment {
   readonly reference: string;
   readonly hold: string;
   readonly amountMinor: number;
-  /** What the shop concluded from each callback of this payment. */
+  /**
+   * For each delivery of this payment's callback, what the simulated shop decided: that it paid for an order, or must
+   * be refunded.
+   */
   readonly conclusions: ("ordered" | "refund")[];
 }
 
@@ -25,10 +29,13 @@ export type AuditedOrder = Pick<Order, "number" | "status" | "customer" | "refer
 };
 
 export interface Evidence {
-  /** The items of the sale, and those that they use. */
+  /**
+   * The stock of the sale's items and of their bundle components, before the sale. `after` has the same items
+   * afterwards.
+   */
   readonly before: readonly StockOf[];
   readonly after: readonly StockOf[];
-  /** The orders placed since `before`. */
+  /** The orders that were placed during the rehearsal. */
   readonly orders: readonly AuditedOrder[];
   readonly changes: readonly FeedChange[];
   readonly payments: readonly Payment[];
@@ -114,7 +121,7 @@ function auditOrders({ orders, changes, payments }: Evidence, problems: string[]
 }
 
 function auditPayments({ orders, changes, payments }: Evidence, problems: string[]): Audit["payments"] {
-  // Only the feed names an order's hold.
+  // Take each order's hold from the change feed, because the list of orders does not include it.
   const holdOf = new Map(
     changes.flatMap(({ order }) => (order?.hold === undefined ? [] : [[order.number, order.hold]])),
   );

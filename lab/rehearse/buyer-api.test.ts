@@ -7,7 +7,11 @@ import { servedConnectionsMax } from "../../src/processes/frontend/connections/c
 import { BuyerApi } from "./buyer-api.ts";
 import { fileBudget } from "./own-limits.ts";
 
-/** The server answers with the number of the connection. The path tells it to misbehave on a used connection, or to close. */
+/**
+ * Starts a fake front-end that answers each request with the index of its connection. Unless the path ends in "keep",
+ * it closes the connection afterwards. On a reused connection, "drop" destroys it without a reply, and "refuse" gets
+ * 503.
+ */
 async function serve(t: TestContext, connectionsMax: number) {
   const sockets: Socket[] = [];
   const server = createServer(({ url = "", socket }, response) => {
@@ -38,7 +42,7 @@ async function serve(t: TestContext, connectionsMax: number) {
   return { api, connectionsOf };
 }
 
-test("each buyer keeps a connection, and opens another when it is closed, lost or refused", async (t) => {
+test("each simulated buyer reuses its own connection, and opens a new one if that is closed, lost or refused", async (t) => {
   const { api, connectionsOf } = await serve(t, 100);
   assert.deepEqual(await connectionsOf("a", "b", "a close", "a", "b"), [0, 1, 0, 2, 1]);
   assert.equal(api.counts.repeated, 0);
@@ -46,14 +50,14 @@ test("each buyer keeps a connection, and opens another when it is closed, lost o
   assert.deepEqual(api.connections, { opened: 5, peak: 2, refused: 1 });
 });
 
-test("when file descriptors run out, the connection that has been idle longest is closed", async (t) => {
+test("at its connection limit, the rehearsal's pool closes the connection that has been idle longest", async (t) => {
   const { api, connectionsOf } = await serve(t, 2);
   assert.deepEqual(await connectionsOf("a", "b", "a", "c", "a", "b"), [0, 1, 0, 2, 0, 3]);
   await Promise.all([..."defgh"].map((browser) => connectionsOf(browser)));
   assert.equal(api.connections.peak, 2);
 });
 
-test("the simulated buyers can reach every front-end's connection limit without exceeding their own limit on open files", () => {
+test("the rehearsal's budget of open files lets its buyers exceed each front-end's connection limit, while staying within `ulimit -n`", () => {
   for (const files of [4_096, 20_000, 1_048_576])
     for (const frontends of [1, 2, 8]) {
       const { connections, copyFilesMax = files } = fileBudget({ buyers: 500_000, frontends }, files);

@@ -1,4 +1,7 @@
-/** How buyers send their requests, which are repeated by the client library's rules until they have a final reply. */
+/**
+ * Sends the HTTP requests of a rehearsal's simulated buyers. Each request is retried, by the same rules as in the
+ * client library, until it has a final reply.
+ */
 import { randomUUID } from "node:crypto";
 import { retryCause, waitBeforeRetryMs } from "../../src/client/retry.ts";
 import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
@@ -13,7 +16,10 @@ export interface Call {
   readonly body: object;
   /** The customer whose browser sends the request. By default, the shop's server sends it. */
   readonly browser?: string | undefined;
-  /** Whether the request polls the queue. Other requests never wait behind polls. */
+  /**
+   * Whether the request polls the sale's waiting room. Polls have lower priority, so other requests never wait behind
+   * them.
+   */
   readonly isPoll?: true;
   /** The front-end's index, modulo the number of front-ends. The default is round robin. */
   readonly frontend?: number | undefined;
@@ -35,12 +41,14 @@ export interface ConnectionCounts {
   readonly refused: number;
 }
 
-/** How many connections the shop's server keeps to a front-end, at most. */
+/** The most connections that the simulated shop's server keeps open to each front-end. */
 const shopConnections = 16;
-/** The deadline is generous, because a failover can take long on a slow machine. */
+/**
+ * How long a rehearsal keeps retrying one request. It is generous, because a failover can take long on a slow machine.
+ */
 export const deadlineMs = 120_000;
 
-/** The error that ends a rehearsal when the market's copy gives no usable answer to a request. */
+/** Builds the error that ends a rehearsal when the market under test gives no usable answer to a request. */
 export const rehearsalFailure = (why: string): CommandFailure =>
   new CommandFailure(exitCodes.failure, `The rehearsal could not go on: ${why}`);
 
@@ -62,8 +70,8 @@ export class BuyerApi {
   #refused = 0;
 
   /**
-   * `urls` are the front-ends, and `connectionsMax` is the limit for each of them. `signal` closes the connections, and
-   * makes all calls reject.
+   * `urls` are the addresses of the front-ends, and `connectionsMax` is the most connections to open to each. Aborting
+   * `signal` closes the connections, and makes all calls reject.
    */
   constructor(urls: readonly string[], connectionsMax: number, signal: AbortSignal) {
     this.#pools = urls.map((url) => new ConnectionPool(url, connectionsMax));
@@ -82,7 +90,10 @@ export class BuyerApi {
     };
   }
 
-  /** Rejects if there is no final reply in time. */
+  /**
+   * Sends a request, retrying at the next front-end after each failure. Rejects if there is no final reply within
+   * `deadlineMs`.
+   */
   async call<Data>(call: Call): Promise<Reply<Data>> {
     const client = call.browser ?? `shop ${this.counts.requests % shopConnections}`;
     const text = requestText(call);

@@ -4,7 +4,7 @@ import { Buyer, type BuyerContext } from "./buyer.ts";
 import type { Role } from "./roles.ts";
 import { Tally } from "./tally.ts";
 
-test("buyers request from one unit up to the configured maximum, and take fewer if no more are left", async () => {
+test("simulated buyers ask to hold between one unit and `wantsMax`, and retry with fewer units if the stock is insufficient", async () => {
   let available = 5;
   const requested: number[] = [];
   const call = async ({ path, body: { quantity } }: { path: string; body: { quantity: number } }) => {

@@ -1,4 +1,4 @@
-/** One buyer of a rehearsal, who does what the queue says: waits, holds units when admitted, and pays. */
+/** One simulated buyer of a rehearsal, who waits in the sale's queue, holds units once admitted, and pays. */
 
 import type { QueueState as Place } from "../../src/client/sale-types.ts";
 import type { Hold } from "../../src/client/types.ts";
@@ -8,11 +8,11 @@ import type { Role } from "./roles.ts";
 import type { Shop } from "./shop.ts";
 import type { BuyerRecord, Outcome, Tally } from "./tally.ts";
 
-/** What all buyers share. */
+/** The sale's settings and the services that all simulated buyers share. */
 export interface BuyerContext {
   readonly api: BuyerApi;
   readonly shop: Shop;
-  /** The secret of the shop's key. */
+  /** The secret of the simulated shop's API key. */
   readonly key: string;
   readonly tally: Tally;
   readonly sale: string;
@@ -21,19 +21,22 @@ export interface BuyerContext {
   readonly opensMs: number;
   /** The time from the sale's creation to its opening. */
   readonly leadMs: number;
-  /** The most units that a buyer wants. Wishes are distributed evenly from 1 to this number. */
+  /** The most units that any buyer asks for. The buyers' quantities are spread evenly from 1 to this number. */
   readonly wantsMax: number;
   readonly holdSeconds: number;
   readonly frontends: number;
   readonly hasBuyerTokens: boolean;
-  /** Runs a task that the rehearsal must wait for. */
+  /** Starts a background task, which the rehearsal awaits before it ends. */
   readonly start: (task: () => Promise<void>) => void;
 }
 
-/** The extra actions of a greedy buyer. If a method returns a hold, the hold belongs to that buyer. */
+/**
+ * Hooks through which a greedy buyer tries to cheat the queue. If `onArrival` obtains a hold, the buyer skips the queue
+ * and pays for that hold.
+ */
 export interface Tricks {
   onArrival(): Promise<Hold | undefined>;
-  /** Called instead of sleeping for `ms`. */
+  /** Replaces the buyer's sleep of `ms` between two polls of the queue. */
   wait(ms: number): Promise<void>;
   readonly afterHold: () => Promise<void>;
 }
@@ -43,7 +46,7 @@ const dayMs = 86_400_000;
 export class Buyer {
   readonly role: Role;
   readonly story: BuyerRecord;
-  /** Each ticket, and whether it is from before the opening. */
+  /** Maps each queue ticket that this buyer has received to whether it was issued before the sale opened. */
   readonly tickets = new Map<string, boolean>();
   readonly #stage: BuyerContext;
   #token = "";
@@ -77,7 +80,8 @@ export class Buyer {
     [this.#ticket] = this.tickets.keys();
     const result = early ?? (await this.#queue(tricks));
     if (typeof result === "string") {
-      // An offer may have overtaken the reply to joining the waiting list.
+      // Keep an outcome that is already set: a waiting-list offer may have been handled before the reply to joining the
+      // list arrived.
       if (this.story.outcome === "unfinished") this.story.outcome = result;
     } else {
       tally.held++;
@@ -109,7 +113,10 @@ export class Buyer {
     }
   }
 
-  /** Acts on an admission. Resolves to `undefined` if the buyer should stay in the queue. */
+  /**
+   * Tries to hold units after the buyer was admitted. Resolves to the hold, to a final outcome, or to `undefined` if
+   * the buyer should stay in the queue.
+   */
   async #admitted({ ticket, rank = -1, available }: Place): Promise<Hold | Outcome | undefined> {
     const { tally, items } = this.#stage;
     const { customer, kind, taste } = this.role;
@@ -124,7 +131,7 @@ export class Buyer {
     for (let tried = 0; tried < items.length; tried++) {
       const reply = await this.#holdWanted(ticket, Math.floor(taste * items.length) + tried);
       if (reply.error === undefined) return reply.data;
-      // The admission has just expired, which the queue will say.
+      // The admission has just expired. Go back to polling the queue, which will report that.
       if (reply.error.reason === "not-admitted") return undefined;
       if (reply.error.reason === "insufficient-stock") isOnlyRefused = false;
     }
@@ -133,7 +140,10 @@ export class Buyer {
     return undefined;
   }
 
-  /** A buyer who cannot have all the units that they want takes fewer. */
+  /**
+   * Requests a hold for the number of units that this buyer wants, and retries with one unit fewer for as long as some
+   * are available.
+   */
   async #holdWanted(ticket: string, choice: number): Promise<Reply<Hold>> {
     const { tally, wantsMax } = this.#stage;
     for (let quantity = 1 + (this.role.number % wantsMax); ; quantity--) {
@@ -146,7 +156,10 @@ export class Buyer {
     }
   }
 
-  /** Handles a sold-out sale. Resolves to `undefined` if units have come back meanwhile. */
+  /**
+   * Called when the queue reports that the sale is sold out: the buyer gives up or joins the waiting list. Resolves to
+   * `undefined`, to keep queueing, if units have come back meanwhile.
+   */
   async #soldOut(): Promise<Outcome | undefined> {
     const { api, shop, key, tally, items, holdSeconds, start } = this.#stage;
     const { customer, kind, taste, joinsWaitingList } = this.role;

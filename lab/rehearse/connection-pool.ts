@@ -1,6 +1,7 @@
 /**
- * The connections to one front-end. Like a browser, each client has its own, keeps it until the front-end closes it, and then
- * opens another. This costs a fraction of the processor time of Node's HTTP client, which would be slower than the market.
+ * The simulated buyers' connections to one front-end. Like a browser, each buyer has its own connection, keeps it until
+ * the front-end closes it, and then opens another. The pool uses raw sockets, because Node's HTTP client takes several
+ * times as much CPU time, and would be slower than the market.
  */
 import { connect, type Socket } from "node:net";
 import { type AttemptOutcome, answered } from "../../src/client/transport.ts";
@@ -18,9 +19,14 @@ interface Connection {
   pending: PendingRequest | undefined;
 }
 
-/** The timeout for a silent connection. A working front-end answers every request sooner. */
+/**
+ * How long a request may go unanswered before its connection is destroyed. A working front-end always answers sooner.
+ */
 const replyTimeoutMs = 30_000;
-/** Polls are queued while this many requests are in flight. Otherwise this process would read replies late. */
+/**
+ * The number of requests in flight above which further polls are queued. With more, this process would fall behind in
+ * reading the replies.
+ */
 const inFlightMax = 256;
 
 const lostOutcome = (cause: Error): AttemptOutcome => ({
@@ -41,7 +47,10 @@ export class ConnectionPool {
    * file descriptor.
    */
   readonly #idle = new Map<string, Connection>();
-  /** The queued requests, oldest first. Each buyer has at most a few requests here. */
+  /**
+   * Requests that wait to be sent, oldest first, with polls kept apart from the others. Each buyer has at most a few
+   * here.
+   */
   readonly #backlog = { polls: new Set<PendingRequest>(), others: new Set<PendingRequest>() };
 
   constructor(url: string, connectionsMax: number) {
@@ -49,7 +58,10 @@ export class ConnectionPool {
     this.#connectionsMax = connectionsMax;
   }
 
-  /** Sends a request once. Never rejects. */
+  /**
+   * Sends a request over the connection of `client`, without retries. It never rejects: a failure resolves to the
+   * outcome `lost`.
+   */
   send(client: string, text: string, isPoll: boolean): Promise<AttemptOutcome> {
     return new Promise((done) => {
       this.#backlog[isPoll ? "polls" : "others"].add({ client, text, done });

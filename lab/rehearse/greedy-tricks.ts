@@ -1,10 +1,13 @@
-/** What a greedy buyer tries: asking early, often and everywhere, collecting tickets, and buying without an admission. */
+/**
+ * The ways in which a rehearsal's greedy buyers try to beat the waiting room: polling early, often and at every
+ * front-end, collecting several tickets, and buying without an admission.
+ */
 import type { Buyer, BuyerContext, Tricks } from "./buyer.ts";
 import type { Cheat } from "./tally.ts";
 
 /** How many tickets a greedy buyer takes at each front-end. */
 const ticketsOnArrival = 2;
-/** How many extra polls a greedy buyer sends for each poll of a patient one. */
+/** How many extra polls a greedy buyer sends between two regular ones. */
 const extraPolls = 2;
 
 export function greedyTricks(buyer: Buyer, { api, tally, frontends, opensMs }: BuyerContext): Tricks {
@@ -14,7 +17,8 @@ export function greedyTricks(buyer: Buyer, { api, tally, frontends, opensMs }: B
 
   async function tryHold(cheat: Cheat, ticket: string | undefined): Promise<void> {
     const { error } = await buyer.hold(ticket);
-    // The market checks limits only for a request that the room has let through.
+    // A `customer-limit` refusal also counts as a successful cheat: the market checks purchase limits only after the
+    // waiting room has let the request through.
     tally.cheated(cheat, error === undefined || error.reason === "customer-limit");
   }
 
@@ -32,7 +36,8 @@ export function greedyTricks(buyer: Buyer, { api, tally, frontends, opensMs }: B
       await tryHold("no-ticket", undefined);
       const reply = await buyer.hold(firstTicket());
       const hold = reply.error === undefined ? reply.data : undefined;
-      // On a slow machine the request may arrive after the buyer's admission.
+      // The hold counts as a cheat only if it predates the opening. On a slow machine, the request may arrive after a
+      // legitimate admission.
       tally.cheated("before-admission", hold !== undefined && Date.parse(hold.at) < opensMs);
       return hold;
     },

@@ -1,4 +1,7 @@
-/** `bazaar rehearse`: plays a sale on a copy of a market, and audits its units and payments. */
+/**
+ * `bazaar rehearse`: runs a sale with simulated buyers on a temporary copy of a market, and then accounts for every
+ * unit and payment.
+ */
 import { randomBytes } from "node:crypto";
 import { BazaarClient } from "../../src/client/client.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
@@ -38,7 +41,7 @@ async function saleNamed(client: BazaarClient, name: string): Promise<SaleState>
   return result.sale;
 }
 
-/** Runs the rehearsal on a started copy. Aborting `ended` closes all connections. */
+/** Runs the rehearsal on `market`, a running copy of the user's market. Aborting `ended` closes all connections. */
 async function rehearseOn(
   market: Market,
   token: string,
@@ -114,8 +117,9 @@ async function rehearseOn(
 }
 
 /**
- * `say` gets lines about the progress. Rejects with a `CommandFailure` if the options do not fit the market, and at once if
- * `signal` is aborted. Nothing remains of the copy.
+ * Copies the market, rehearses a sale on the copy, and always deletes the copy afterwards. `say` receives progress
+ * lines. Rejects with a `CommandFailure` if the options do not fit the market. Aborting `signal` makes it reject at
+ * once.
  */
 export async function rehearse(
   options: RehearsalOptions,

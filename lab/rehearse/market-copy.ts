@@ -1,6 +1,7 @@
 /**
- * Starts the market on which a rehearsal plays. A data directory is copied by `backup` and `restore`, which only read the
- * original. A restored market has the embedded log, delivers no webhooks, and accepts none of the original's keys.
+ * Starts the temporary market on which a rehearsal runs. An existing data directory is copied with `backup` and
+ * `restore`, which only read the original. The restored market uses the embedded Raft log, delivers no webhooks, and
+ * accepts none of the original's API keys.
  */
 import { spawn } from "node:child_process";
 import { rmSync } from "node:fs";
@@ -14,7 +15,7 @@ import { Market } from "../harness/market.ts";
 import { entry, exitOf, ownEnvironment } from "../harness/processes.ts";
 import type { RehearsalOptions } from "./options.ts";
 
-/** The position of a replica's database; -1 if it has none that can be copied. */
+/** The log position of the replica's database in `directory`, or -1 if there is no database that can be backed up. */
 function positionOf(directory: string): number {
   try {
     const view = openReadOnlyView(directory);
@@ -25,7 +26,10 @@ function positionOf(directory: string): number {
   }
 }
 
-/** The flags of `backup`: a market that does not run is copied from its most up-to-date replica. */
+/**
+ * Returns extra flags for `bazaar backup`: none if the market is running, otherwise `--from` with its most up-to-date
+ * replica.
+ */
 async function backupFlags(data: string): Promise<readonly string[]> {
   const cluster = readClusterFile(resolve(data));
   if (cluster === undefined) {
@@ -45,7 +49,7 @@ async function backupFlags(data: string): Promise<readonly string[]> {
   }
 }
 
-/** Runs a subcommand, for however long a large market takes. */
+/** Runs a `bazaar` subcommand without a timeout, since copying a large market can take long. Throws if it fails. */
 async function run(words: readonly string[], signal: AbortSignal): Promise<void> {
   const { code, stderr } = await exitOf(
     spawn(process.execPath, [entry, ...words], { signal, env: ownEnvironment() }),
@@ -55,7 +59,9 @@ async function run(words: readonly string[], signal: AbortSignal): Promise<void>
   throw new CommandFailure(exitCodes.failure, `The market could not be copied: ${why}`);
 }
 
-/** `token` becomes the copy's `BAZAAR_TOKEN`. */
+/**
+ * Starts the temporary market for a rehearsal. `token` becomes its `BAZAAR_TOKEN`, and so the operator's credential.
+ */
 export async function startCopy(
   options: RehearsalOptions,
   token: string,

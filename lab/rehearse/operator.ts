@@ -1,4 +1,7 @@
-/** The operator of a rehearsal's copy, who reads its stock and gives the shop a key. */
+/**
+ * Requests that a rehearsal makes as the market's operator: reading the stock, and creating an API key for the
+ * simulated shop.
+ */
 
 import type { BazaarClient } from "../../src/client/client.ts";
 import type { Item } from "../../src/client/types.ts";
@@ -12,7 +15,7 @@ export async function itemNamed(client: BazaarClient, name: string | number): Pr
   throw usageFailure(`The market has no item ${JSON.stringify(name)}.`, "`bazaar export items` lists them.");
 }
 
-/** The items with these names, and those that they use. */
+/** Fetches the items with these names, followed by the components of any that are bundles. */
 export async function stockOf(client: BazaarClient, names: readonly string[]): Promise<Item[]> {
   const items = await Promise.all(names.map((name) => itemNamed(client, name)));
   const used = new Set(items.flatMap(({ uses = [] }) => uses.map(({ id }) => id)));
@@ -20,11 +23,12 @@ export async function stockOf(client: BazaarClient, names: readonly string[]): P
   return [...items, ...(await Promise.all([...used].map((id) => itemNamed(client, id))))];
 }
 
-/** Returns the secret of a key for the shop's server. */
+/** Creates an API key for the simulated shop's server, and returns its secret. */
 export async function addShopKey(client: BazaarClient): Promise<string> {
   let result = await client.addKey({ name: "rehearsal", scopes: ["checkout", "read"] });
   if (result.kind === "refused") {
-    // The market has reached its limit of keys. The copy needs none of the existing keys, so one can be revoked.
+    // The market already has the maximum number of API keys. This is only a copy, which needs none of them, so revoke
+    // one.
     const old = (await client.keys()).find(({ status }) => status !== "revoked");
     await client.revokeKey(present(old, "one of too many keys").id);
     result = await client.addKey({ name: "rehearsal", scopes: ["checkout", "read"] });

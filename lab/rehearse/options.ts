@@ -1,6 +1,6 @@
 /** Options of `bazaar rehearse`: a plain object that the command line and tests fill. */
 
-/** What share of the buyers behaves in each way, from 0 to 1. */
+/** The fraction of simulated buyers, from 0 to 1, that behaves in each way. */
 export interface Shares {
   readonly greedy: number;
   readonly leave: number;
@@ -15,9 +15,12 @@ export interface Shares {
 }
 
 export interface RehearsalOptions {
-  /** A data directory, or what `up --market` takes. */
+  /** The market to rehearse on: an existing data directory to copy, or a new market as accepted by `up --market`. */
   readonly source: { readonly data: string } | { readonly market: string };
-  /** This and the next two options select what is sold. The default is the market's sale, or else its first item in stock. */
+  /**
+   * `sale`, `items` and `products` select what is sold. The default is the market's current sale, or else its first
+   * item in stock.
+   */
   readonly sale: string | undefined;
   readonly items: readonly string[];
   readonly products: readonly string[];
@@ -25,31 +28,43 @@ export interface RehearsalOptions {
   readonly units: number | undefined;
   readonly buyers: number;
   readonly shares: Shares;
-  /** How long an admission lasts. The default comes from the market's sale, or else from the number of buyers. */
+  /**
+   * How long an admitted buyer has to take a hold. The default is that of the market's sale, or else computed from the
+   * number of buyers.
+   */
   readonly admissionSeconds: number | undefined;
-  /** The number of free units for each admitted buyer. The default comes from the market's sale. */
+  /**
+   * How many available units the waiting room requires for each buyer that it admits. The default is that of the
+   * market's sale.
+   */
   readonly unitsPerBuyer: number | undefined;
-  /** The most units that a buyer wants. The default follows from the purchase limits. */
+  /** The most units that any simulated buyer asks for. The default is derived from the purchase limits. */
   readonly wantsMax: number | undefined;
   readonly holdSeconds: number;
-  /** Buyers also hold units with their tokens. Otherwise the shop's server does that for them, with its key. */
+  /**
+   * If true, buyers request holds themselves, with their buyer tokens. Otherwise the shop's server does so for them,
+   * with its API key.
+   */
   readonly hasBuyerTokens: boolean;
   readonly killsLeader: boolean;
   readonly orders: number;
   readonly frontends: number;
   readonly catalogs: number;
-  /** Determines who behaves how. The market draws the places anew each time. */
+  /**
+   * The seed that decides how each simulated buyer behaves. It does not affect the ranks in the queue, which the market
+   * draws anew in every run.
+   */
   readonly seed: number;
 }
 
 /**
- * The default admission period. Buyers far from the front poll four times per period, so this limits them to 3,300
- * polls a second.
+ * The default duration of an admission, for this many buyers. Buyers far from the front of the queue poll four times in
+ * that period, so it is chosen to keep them at about 3,300 polls a second in total.
  */
 export const admissionSecondsFor = (buyers: number): number =>
   Math.min(120, Math.max(10, Math.ceil((4 * buyers) / 3_300)));
 
-/** A buyer wants no more units than this, even if the limits allow it. */
+/** By default, a simulated buyer asks for at most this many units, even if the purchase limits allow more. */
 export const wantedUnitsMax = 10;
 
 /** The time from the sale's creation to its opening, in which most buyers arrive. */

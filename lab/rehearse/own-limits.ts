@@ -1,4 +1,7 @@
-/** One process plays all buyers, so its open files and its processor time can run out before the market's do. */
+/**
+ * Detects and works around the limits of the rehearsal's own process. It simulates all buyers, so it can run out of
+ * file descriptors or CPU time before the market does.
+ */
 import { httpLimits } from "../../src/api/http/request/limits.ts";
 import type { RehearsalOptions } from "./options.ts";
 
@@ -6,7 +9,10 @@ import type { RehearsalOptions } from "./options.ts";
 const reservedFiles = 256;
 /** The minimum limit on open files with which a market can run. */
 const copyFilesMin = 320;
-/** Buyers must be able to open more connections than a front-end serves, or they would never meet its limit. */
+/**
+ * How many connections the simulated buyers may open beyond a front-end's limit, so that the rehearsal can actually hit
+ * that limit.
+ */
 const extraConnections = httpLimits.connectionsRefusedAtOnce;
 /** A second counts as saturated if the event loop was busy for more than this share of it. */
 const saturatedShare = 0.9;
@@ -14,11 +20,16 @@ const saturatedShare = 0.9;
 export interface FileBudget {
   /** How many connections the buyers may have to each front-end. */
   readonly connections: number;
-  /** A lower limit on the copy's open files, if its front-ends could keep more connections than the buyers. */
+  /**
+   * A reduced `ulimit -n` for the rehearsed market, set if its front-ends could otherwise accept more connections than
+   * the simulated buyers can open.
+   */
   readonly copyFilesMax: number | undefined;
 }
 
-/** `filesMax`: this process's limit on open files, if it has one. */
+/**
+ * Divides this process's file descriptors among the front-ends. `filesMax` is its limit on open files, if it has one.
+ */
 export function fileBudget(
   { buyers, frontends }: Pick<RehearsalOptions, "buyers" | "frontends">,
   filesMax = Number.POSITIVE_INFINITY,
@@ -30,7 +41,10 @@ export function fileBudget(
   return { connections, copyFilesMax: isShort ? lowered : undefined };
 }
 
-/** Returns a function that tells for how many seconds this process has been saturated. `ended` stops the sampling. */
+/**
+ * Samples this process's event loop utilization until `ended` is aborted. Returns a function that gives the number of
+ * seconds so far in which the loop was saturated.
+ */
 export function watchSaturation(ended: AbortSignal): () => number {
   let saturatedMs = 0;
   let last = performance.eventLoopUtilization();

@@ -1,6 +1,6 @@
 /**
- * The course of a rehearsal: buyers arrive, the leader is killed when half of the units are held, and when every buyer has an
- * answer, some orders are cancelled so that the waiting list gets offers.
+ * Runs the rehearsed sale from start to end. Buyers arrive, and the leader is killed when half of the units are held.
+ * Once every buyer has an answer, some orders are cancelled, so that the waiting list gets offers.
  */
 import type { BazaarClient } from "../../src/client/client.ts";
 import type { Order, Sale } from "../../src/client/types.ts";
@@ -25,7 +25,7 @@ export interface PlayContext {
   readonly roles: readonly Role[];
   readonly sale: Sale;
   readonly items: readonly string[];
-  /** The number of units that can be bought at the beginning. */
+  /** The number of units that are available when the sale is created. */
   readonly units: number;
   readonly wantsMax: number;
   readonly readOrders: () => Promise<readonly Order[]>;
@@ -34,9 +34,9 @@ export interface PlayContext {
 
 export interface PlayResult {
   readonly tally: Tally;
-  /** The time from the opening until every buyer had left the queue and paid. */
+  /** The time from the sale's opening until every buyer had left the queue and finished paying. */
   readonly queueSeconds: number;
-  /** The time from the sale's creation to the end. */
+  /** The time from the sale's creation to the end of the rehearsal. */
   readonly seconds: number;
   /** The time of the last order before any was cancelled, in Unix milliseconds. */
   readonly lastOrderMs: number | undefined;
@@ -64,7 +64,7 @@ export class Play {
     this.#opensMs = Date.parse(setting.sale.opensAt);
   }
 
-  /** Rejects if a request gets no usable answer. */
+  /** Runs the sale until all buyers have finished, or until it stalls. Rejects if a request gets no usable answer. */
   async run(): Promise<PlayResult> {
     const { options, api, key, shop, sale, items, roles, wantsMax, readOrders } = this.#setting;
     const { holdSeconds, frontends, hasBuyerTokens } = options;
@@ -101,7 +101,10 @@ export class Play {
     );
   }
 
-  /** Follows the feed until `isReached`. Returns a sentence if the sale stands still instead. */
+  /**
+   * Keeps reading the change feed until `isReached` is true. If the sale makes no progress for too long, returns a
+   * description of the stall instead.
+   */
   async #until(goal: string, isReached: () => Promise<boolean>): Promise<string | undefined> {
     const { api, shop, sale, options, roles, say } = this.#setting;
     const tally = this.#tally;
@@ -129,7 +132,7 @@ export class Play {
   async #killLeader(): Promise<void> {
     const { market, api, roles, units, say } = this.#setting;
     const half = Math.min(units, roles.filter(({ kind }) => kind !== "leaving").length) / 2;
-    // One hold of a bundle takes several units.
+    // Check the available units as well as the number of holds, because one hold of a bundle takes several units.
     const isHalfway = (): boolean => this.#tally.held >= half || this.#tally.available <= units / 2;
     while (!isHalfway() || Date.now() < this.#opensMs) {
       if (this.#isQueueOver) return;
@@ -141,8 +144,8 @@ export class Play {
   }
 
   /**
-   * Cancels some orders of each item: few enough that its waiting list will buy all units again, although some buyers
-   * do not pay.
+   * Cancels some orders of each item, and returns how many. They are few enough that the buyers on the item's waiting
+   * list will buy all the freed units, even though some of them do not pay.
    */
   async #cancelSome(orders: readonly Order[]): Promise<number> {
     const { client, shop, options, roles, wantsMax } = this.#setting;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isPublishedRank } from "./published-rank.ts";
 
-test("a ticket from before the opening is ranked by the buyer's lottery number, and later tickets rank behind all of those", () => {
+test("a queue ticket issued before the opening has the buyer's lottery number as its rank, and later tickets rank behind all early ones", () => {
   // RFC 4231, test case 2: the HMAC begins with 5bdcc14.
   const [seed, customer, lot] = ["Jefe", "what do ya want for nothing?", 0x5bdcc14];
   const cases = [

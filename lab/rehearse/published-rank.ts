@@ -1,4 +1,7 @@
-/** Computes a buyer's rank from the published seed, as docs/waiting-room.md tells anybody to. It shares no code with the market. */
+/**
+ * Recomputes a buyer's rank in the waiting room from the sale's published seed, by the public recipe in
+ * docs/waiting-room.md. It shares no code with the market.
+ */
 import { createHmac, hash } from "node:crypto";
 
 const lotDigits = 7;
@@ -8,15 +11,15 @@ const ranksPerArrival = 16 ** lotDigits;
 export interface ReportedRank {
   readonly customer: string;
   readonly rank: number;
-  /** Whether the ticket is from before the opening. */
+  /** Whether the buyer's ticket was issued before the sale opened. */
   readonly isEarly: boolean;
 }
 
 export const isSeedOf = (seed: string, seedHash: string): boolean => hash("sha256", seed) === seedHash;
 
 /**
- * The rank of a ticket from before the opening is the buyer's lottery number. Later tickets rank by arrival second,
- * then by that number.
+ * Whether a reported rank follows from the seed. For a ticket issued before the opening, the rank is the buyer's
+ * lottery number. Later tickets rank by their second of arrival, then by that number.
  */
 export function isPublishedRank(seed: string, { customer, rank, isEarly }: ReportedRank): boolean {
   const digits = createHmac("sha256", seed).update(customer).digest("hex").slice(0, lotDigits);

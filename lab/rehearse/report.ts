@@ -13,7 +13,7 @@ import type { RoomCost } from "./room-cost.ts";
 import { type BuyerRecord, type Outcome, outcomes, type Tally } from "./tally.ts";
 
 export interface RankCheck {
-  /** Buyers who were told a rank. */
+  /** The number of buyers to whom the waiting room reported a rank. */
   readonly buyers: number;
   /** How many of the ranked buyers have a ticket from before the opening. */
   readonly early: number;
@@ -28,7 +28,7 @@ export interface RehearsalReport {
   readonly items: readonly string[];
   readonly admissionSeconds: number;
   readonly unitsPerBuyer: number | null;
-  /** The units that could be bought at the beginning. */
+  /** The units that were available when the sale was created. */
   readonly units: number;
   /** The units in orders that are not cancelled. */
   readonly sold: number;
@@ -37,7 +37,10 @@ export interface RehearsalReport {
   readonly seconds: { readonly lastOrder: number | null; readonly lastAnswer: number; readonly all: number };
   readonly outcomes: Readonly<Record<BuyerKind, Readonly<Record<Outcome, number>>>>;
   readonly times: Readonly<Record<"untilAdmitted" | "untilSoldOut" | "holds" | "polls", LatencySummary>>;
-  /** `admitted` is the market's count. */
+  /**
+   * Waiting-room counts: the buyers admitted (as the market counts them), those who were admitted but found no units
+   * left, and missed admissions.
+   */
   readonly room: { readonly admitted: number; readonly foundNothing: number; readonly missed: number };
   readonly ranks: Readonly<Record<"greedy" | "others", RankCheck>>;
   readonly cheats: Tally["cheats"];
@@ -53,7 +56,7 @@ export interface RehearsalReport {
     readonly refusals: Tally["refusals"];
   };
   readonly connections: ConnectionCounts;
-  /** Where the process that plays the buyers was the bottleneck (own-limits.ts). */
+  /** Signs that the process which simulates the buyers, and not the market, was the bottleneck (own-limits.ts). */
   readonly ownLimits: { readonly saturatedSeconds: number; readonly copyFilesMax: number | null };
   readonly accounts: Omit<Audit, "problems">;
   /** The orders, with the customer who placed each. */
@@ -64,7 +67,7 @@ export interface RehearsalReport {
     readonly item: string | undefined;
     readonly status: string;
   }[];
-  /** One sentence for each broken promise. */
+  /** One sentence for each violation that the rehearsal found. Empty if it passed. */
   readonly problems: readonly string[];
 }
 
@@ -74,7 +77,7 @@ export interface Observations extends Pick<RehearsalReport, "connections" | "own
   readonly units: number;
   /** The sale's final state. */
   readonly sale: Sale;
-  /** The seed's hash as it was published before the opening. */
+  /** The hash of the sale's lottery seed, as published before the opening. */
   readonly seedHash: string;
   readonly played: PlayResult;
   readonly orders: readonly Order[];
@@ -95,7 +98,10 @@ function checkRanks(seed: string, stories: readonly BuyerRecord[]): RankCheck {
   };
 }
 
-/** Counts the buyers who found nothing left, including those whose turn came, but who asked only when everything was gone. */
+/**
+ * Counts the buyers who were admitted but got no units: their hold was refused for lack of stock, or their turn had
+ * come but the sale was sold out by their next poll.
+ */
 function countEmptyHanded({ stories, admittedRank }: Tally): number {
   return count(
     stories,

@@ -1,4 +1,4 @@
-/** What each buyer of a rehearsal will do, drawn from its seed. */
+/** Draws the behaviour of each simulated buyer from the rehearsal's seed. */
 import type { Random } from "../../src/lib/random.ts";
 import type { Shares } from "./options.ts";
 
@@ -10,7 +10,10 @@ export interface Role {
   readonly kind: BuyerKind;
   /** The arrival time relative to the opening, in multiples of the lead time: -1 is the sale's creation, and 0 its opening. */
   readonly arrives: number;
-  /** When the buyer leaves, on the scale of `arrives`. The other leaving buyers go when they are admitted. */
+  /**
+   * When the buyer gives up and leaves the queue, on the same scale as `arrives`. If this is `undefined` for a buyer of
+   * kind "leaving", the buyer leaves upon admission.
+   */
   readonly leaves: number | undefined;
   readonly pays: "on-time" | "late" | "twice" | "never";
   readonly joinsWaitingList: boolean;
@@ -22,9 +25,9 @@ export interface Role {
   readonly number: number;
 }
 
-/** The share that arrives after the opening, among the buyers who are not greedy. */
+/** The fraction of the non-greedy buyers that arrives after the sale has opened. */
 const afterOpeningShare = 0.1;
-/** The share that leaves on admission, among the buyers who leave. */
+/** The fraction of the "leaving" buyers that stays in the queue, but leaves without buying when admitted. */
 const leavesWhenAdmittedShare = 0.25;
 
 /** Makes a weighted choice: returns the first option whose cumulative share exceeds `draw`. */
@@ -56,7 +59,8 @@ export function drawRole(number: number, shares: Shares, random: Random): Role {
     ],
     "on-time",
   );
-  // The last tenth of the time before the opening is a margin for a slow machine.
+  // Early buyers arrive within the first 90 % of the time before the opening, so that they are still early on a slow
+  // machine.
   const usual = random() < afterOpeningShare ? 0.25 * random() : -1 + 0.9 * random();
   const arrives = kind === "greedy" ? -1 + 0.25 * random() : usual;
   const leavesAtTime = kind === "leaving" && random() >= leavesWhenAdmittedShare;

@@ -1,4 +1,4 @@
-/** What the waiting room has added to the log, counted in a replica's log. */
+/** Measures how many commands and entries the waiting room has added to the replicated log during a rehearsal. */
 import { replayLog } from "../../src/processes/inspection/replayed-log.ts";
 import { replicaFilesOf } from "../../src/processes/inspection/replica-files.ts";
 import type { Market } from "../harness/market.ts";
@@ -6,7 +6,10 @@ import type { Market } from "../harness/market.ts";
 export interface RoomCost {
   /** The number of log entries with a waiting-room command. */
   readonly entries: number;
-  /** How many of these entries have nothing else, not even the tick that the leader logs every second anyway. */
+  /**
+   * How many log entries contain only waiting-room commands, and so would not exist otherwise. Entries shared with the
+   * leader's once-a-second tick do not count.
+   */
   readonly ownEntries: number;
   readonly commands: number;
   /** The highest number of waiting-room commands between two ticks. */
@@ -15,7 +18,7 @@ export interface RoomCost {
   readonly allCommands: Readonly<Record<string, number>>;
 }
 
-/** Counts the committed entries after `afterIndex`. */
+/** Counts the waiting room's commands in the leader's committed log entries after `afterIndex`. */
 export async function roomCost(market: Market, afterIndex: number): Promise<RoomCost> {
   const leader = await market.leader();
   const { commitIndex = 0 } = await market.process(leader);

@@ -1,4 +1,7 @@
-/** Prepares the copy of a market: chooses the items, removes what real customers have under way, and creates the sale. */
+/**
+ * Prepares the copied market for a rehearsal: chooses the items, removes the real customers' holds and waiting-list
+ * entries, and creates the sale.
+ */
 
 import type { BazaarClient } from "../../src/client/client.ts";
 import type { Item, Refused, Sale } from "../../src/client/types.ts";
@@ -8,7 +11,7 @@ import { itemNamed } from "./operator.ts";
 import { admissionSecondsFor, leadSecondsFor, type RehearsalOptions } from "./options.ts";
 
 export interface Goods {
-  /** The fields of `POST /sales`. */
+  /** The settings with which the sale is created, as fields of `POST /sales`. */
   readonly terms: Pick<Sale, "items" | "products" | "admissionSeconds" | "unitsPerBuyer" | "pacing">;
   /** The names of all items that buyers can choose. */
   readonly names: readonly string[];
@@ -62,8 +65,9 @@ async function chooseTerms(
 }
 
 /**
- * Real customers would take or return units at times that no rehearsal can predict. Waiting-list entries are removed
- * first, or they would get offers.
+ * Removes the real customers' waiting-list entries and holds from the copy, and ends its sales; otherwise they would
+ * take or return units at unpredictable times. The waiting lists go first, or the released units would be offered to
+ * them.
  */
 async function clearMarket(client: BazaarClient, sales: readonly Sale[]): Promise<void> {
   for (;;) {
@@ -80,7 +84,10 @@ async function clearMarket(client: BazaarClient, sales: readonly Sale[]): Promis
     if (status !== "ended") requireDone(`end the sale ${name}`, await client.endSale(name));
 }
 
-/** Sets the item's own stock at the locations that sell. */
+/**
+ * Adjusts an item's stock to `units`, at the locations from which it can be sold. For a bundle, only its own stock is
+ * changed.
+ */
 async function setStock(client: BazaarClient, item: Item, units: number): Promise<void> {
   const { id, name, locations = [], quantity, ownQuantity = quantity } = item;
   const selling = new Set((await client.locations()).filter(({ sells }) => sells).map((each) => each.name));
@@ -97,7 +104,10 @@ async function setStock(client: BazaarClient, item: Item, units: number): Promis
   }
 }
 
-/** Throws `CommandFailure` if the options do not fit the market. */
+/**
+ * Chooses the items for the rehearsed sale, makes them available to buy, and sets their stock. Throws `CommandFailure`
+ * if the options do not fit the market.
+ */
 export async function prepareGoods(client: BazaarClient, options: RehearsalOptions): Promise<Goods> {
   const sales = await client.sales();
   const terms = await chooseTerms(client, sales, options);
@@ -108,7 +118,7 @@ export async function prepareGoods(client: BazaarClient, options: RehearsalOptio
     requireDone(`sell ${product}`, await client.changeProduct(product, { ...noDates, retired: false }));
   for (const product of terms.products) listed.push(...(await client.allItems({ product })));
   const items = [...new Map(listed.map((item) => [item.id, item])).values()];
-  // An item that serves as a shared quota is retired, so that it is sold only through the items that use it.
+  // Keep a retired bundle component retired: it serves as a shared quota, and must be sold only through its bundles.
   const used = new Set(items.flatMap(({ uses = [] }) => uses.map(({ id }) => id)));
   const offered = items.filter(({ id, retired }) => !(retired && used.has(id)));
   for (const { id, name } of offered)

@@ -1,4 +1,7 @@
-/** Lets 100,000 buyers sleep with few timers: all who are due within the same few milliseconds share one. */
+/**
+ * A sleep function for up to 100,000 simulated buyers that needs few timers: all sleeps that end in the same 20 ms slot
+ * share one.
+ */
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 

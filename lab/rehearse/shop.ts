@@ -1,4 +1,7 @@
-/** The shop's server in a rehearsal: it receives payments and their callbacks, and passes offers from the feed on to buyers. */
+/**
+ * The simulated shop's server in a rehearsal. It takes payments, handles the payment provider's callbacks, and passes
+ * waiting-list offers from the change feed on to the buyers.
+ */
 import type { BazaarClient } from "../../src/client/client.ts";
 import type { Change, Hold } from "../../src/client/types.ts";
 import type { Payment } from "./audit.ts";
@@ -7,34 +10,43 @@ import type { Sleep } from "./shared-sleep.ts";
 
 export type PaymentOutcome = "bought" | "refunded" | "unpaid";
 
-/** How late a late payment is. It must exceed one tick, because a hold expires at the first tick after its deadline. */
+/**
+ * How long after its hold's deadline a late payment arrives. This must exceed a second, because holds expire only at
+ * the leader's once-a-second tick.
+ */
 const lateByMs = { least: 1_500, most: 4_000 } as const;
 
 export class Shop {
   readonly payments: Payment[] = [];
-  /** The feed since the rehearsal began. */
+  /** All entries of the market's change feed since the rehearsal began. */
   readonly changes: Change[] = [];
-  /** For each customer: what to do with their offer. */
+  /** For each customer on a waiting list: the item, and a callback that takes the hold when the market offers one. */
   readonly awaitedOffers = new Map<string, { readonly item: string; readonly take: (offer: Hold) => void }>();
   readonly #client: BazaarClient;
   readonly #sleep: Sleep;
   #next: number | string;
 
-  /** `client` has the scopes `checkout` and `read`. The feed is read after `position`. */
+  /**
+   * `client` needs an API key with the scopes `checkout` and `read`. The shop reads the change feed from just after
+   * `position`.
+   */
   constructor(client: BazaarClient, sleep: Sleep, position: number) {
     this.#client = client;
     this.#sleep = sleep;
     this.#next = position;
   }
 
-  /** A buyer pays for a hold as their role prescribes. */
+  /**
+   * Simulates a buyer's payment for a hold (on time, late, twice or never, according to the buyer's role), and settles
+   * it with the market.
+   */
   async checkOut(hold: Hold, { pays, slowness }: Role): Promise<PaymentOutcome> {
     if (pays === "never") return "unpaid";
     const leftMs = Date.parse(hold.expiresAt) - Date.now();
     const lateMs = lateByMs.least + slowness * (lateByMs.most - lateByMs.least);
     await this.#sleep(pays === "late" ? leftMs + lateMs : (slowness * leftMs) / 3);
     const payments = Array.from({ length: pays === "twice" ? 2 : 1 }, () => this.#receive(hold));
-    // The provider repeats callbacks, at the same time or later.
+    // Payment providers repeat callbacks, so simulate both concurrent and later duplicates.
     await Promise.all(
       [...payments, ...(pays === "twice" ? payments : [])].map((each) => this.#callBack(each, hold)),
     );
@@ -57,7 +69,7 @@ export class Shop {
     conclusions.push(outcome);
   }
 
-  /** Reads the feed to its end. */
+  /** Reads all new entries of the change feed, and hands each waiting-list offer to its buyer. */
   async readFeed(): Promise<void> {
     for (;;) {
       const { changes, next } = await this.#client.changes({ after: this.#next, limit: 1_000 });

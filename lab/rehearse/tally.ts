@@ -1,4 +1,4 @@
-/** What the buyers of a rehearsal have experienced. */
+/** Counters and latency histograms of what a rehearsal's simulated buyers have experienced. */
 import { Histogram } from "../shopper/histogram.ts";
 import type { ReportedRank } from "./published-rank.ts";
 import type { BuyerKind } from "./roles.ts";
@@ -20,7 +20,10 @@ export interface BuyerRecord {
   readonly ranks: ReportedRank[];
   /** The rank of the buyer's last ticket. */
   rank: number | undefined;
-  /** Whether the buyer was admitted and wanted to buy, but at first there was no unit. */
+  /**
+   * Whether the buyer was admitted, but had a hold refused because no units were left. The buyer may still have bought
+   * later.
+   */
   foundNothing: boolean;
 }
 
@@ -29,25 +32,27 @@ export class Tally {
   readonly holds = new Histogram();
   /** The latency of polls, from the time at which a poll was due until its answer. */
   readonly polls = new Histogram();
-  /** The time until admission, from the opening or from a later arrival. */
+  /**
+   * How long buyers waited to be admitted, counted from the sale's opening, or from their arrival if that was later.
+   */
   readonly untilAdmitted = new Histogram();
   readonly untilSoldOut = new Histogram();
   readonly cheats: Partial<Record<Cheat, { tried: number; succeeded: number }>> = {};
-  /** Counts the refusals of holds and entries of the waiting list, by reason. */
+  /** The number of refused requests for a hold or for a place on the waiting list, by reason. */
   readonly refusals: Record<string, number> = {};
   finished = 0;
   missed = 0;
   joined = 0;
   offers = 0;
-  /** The greatest `retryIn`, in seconds. */
+  /** The longest pause between polls that the queue has asked of any buyer (its `retryIn`), in seconds. */
   longestPause = 0;
-  /** Holds that buyers got with a ticket. */
+  /** The number of holds that buyers obtained through the queue, as opposed to waiting-list offers. */
   held = 0;
-  /** The free units in the last answer of the queue. */
+  /** The number of available units that the queue reported in its latest answer. */
   available = Number.POSITIVE_INFINITY;
-  /** The highest rank that was seen to be admitted. */
+  /** The highest queue rank at which any buyer has been admitted so far. */
   admittedRank = -1;
-  /** The ticket that a buyer was last admitted with, for greedy buyers to steal. */
+  /** The most recently admitted buyer's ticket, which greedy buyers try to use as their own. */
   admittedTicket: { readonly customer: string; readonly ticket: string } | undefined;
 
   cheated(cheat: Cheat, hasSucceeded: boolean): void {

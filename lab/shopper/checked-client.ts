@@ -1,6 +1,6 @@
 /**
- * The requests of one client. Each answer is timed, recorded and compared with earlier answers. Failures are counted
- * and never thrown, because the client continues as a user would.
+ * Sends the requests of one simulated client of `bazaar shop`. Each answer is timed, recorded and compared with earlier
+ * answers. Failures are counted and never thrown, because the client continues as a real user would.
  */
 import type { ClockNs } from "../../src/client/clock.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
@@ -22,9 +22,9 @@ export interface Shop {
   readonly clock: ClockNs;
   readonly recorder: Recorder | undefined;
   readonly newKey: () => string;
-  /** The highest position of each item in any completed answer. */
+  /** For each item, the highest log position that any client has seen in a completed answer. */
   readonly seen: Map<string, number>;
-  /** Set if the market allows only this side. */
+  /** The only order side (buy or sell) that the market accepts, once that is known; otherwise `undefined`. */
   oneSide: Side | undefined;
 }
 
@@ -62,7 +62,8 @@ export class CheckedClient {
   }
 
   /**
-   * Search for items like this one: it must be among the results, and no result may be older than an earlier answer.
+   * Searches for items similar to `item`. Checks that `item` is among the results, and that no result shows an older
+   * state than an earlier answer did.
    */
   async search(item: ShownItem): Promise<void> {
     const { service, tally, clock, seen } = this.#shop;
@@ -87,7 +88,10 @@ export class CheckedClient {
     }
   }
 
-  /** Place an order. Returns it if it was placed and can be queried. */
+  /**
+   * Places an order and checks its confirmation. Returns the order if it was placed and got a number, by which it can
+   * be queried later.
+   */
   async order(request: OrderRequest): Promise<OwnOrder | undefined> {
     const { service, items, tally, clock, newKey } = this.#shop;
     const { name, quantity, type: side } = request;
@@ -171,8 +175,8 @@ export class CheckedClient {
   }
 
   /**
-   * Returns the answer, or `undefined` after a failure. `failed` decides whether the failure counts as an error; by
-   * default it does.
+   * Runs `call`, and returns `undefined` if it throws a `ClientFailure`. The failure is counted as an error unless the
+   * callback `failed` returns false.
    */
   async #attempt<T>(
     call: () => Promise<T>,
@@ -187,14 +191,18 @@ export class CheckedClient {
     }
   }
 
-  /** An order without an answer may have been placed, unless the failure is definite. */
+  /**
+   * Records a failed order as having an unknown outcome, unless it certainly had no effect. Returns whether the failure
+   * counts as an error.
+   */
   async #orderFailed(asked: OperationFields, failure: ClientFailure, start: number): Promise<boolean> {
     const { recorder, clock, tally, service } = this.#shop;
     if (failure.definite) return true;
     tally.unknown++;
     tally.firstUnknown ??= failureText(failure);
     await recorder?.add({ client: this.#client, ...asked, start, end: clock(), status: null });
-    // Without keys an order cannot be retried safely, so an unknown outcome is no error of the service.
+    // A service without idempotency keys cannot retry an order safely, so an unknown outcome does not count as its
+    // error.
     return service.keyed || failure.code !== "outcome-unknown";
   }
 
@@ -221,7 +229,10 @@ export class CheckedClient {
     this.#shop.tally.mismatch({ client: this.#client, what, message, expected, got, ...order });
   }
 
-  /** `start` was taken before the call; the end time is that of the answer. */
+  /**
+   * Appends an operation to the recorded history. `start` is the time just before the call; the end time comes from the
+   * reply.
+   */
   async #record(
     what: OperationFields,
     { endNs: end, status, position }: ReplyFacts,
@@ -235,7 +246,10 @@ function stateOf({ quantity, volume, priceMinor }: ShownItem) {
   return { quantity, volume, priceMinor };
 }
 
-/** An order's position, which is constant until it is cancelled. */
+/**
+ * Extracts a reply's log position as an optional field. All replies about one order report the same position until it
+ * is cancelled.
+ */
 function placeOf({ position }: ReplyFacts): { readonly position?: number } {
   return position === undefined ? {} : { position };
 }

@@ -16,11 +16,11 @@ function counts(options: Partial<ShopOptions>): number[] {
   return names.map((name) => count.get(name) ?? 0);
 }
 
-test("uniform items are chosen equally often", () => {
+test("with `items: uniform`, a simulated client chooses each item about equally often", () => {
   for (const count of counts({ items: "uniform" })) assert(Math.abs(count - 2_500) < 250, String(count));
 });
 
-test("zipf items are chosen in proportion to 1/rank", () => {
+test("with `items: zipf`, a simulated client chooses items in proportion to 1/rank", () => {
   const total = 1 + 1 / 2 + 1 / 3 + 1 / 4;
   counts({ items: "zipf" }).forEach((count, at) => {
     const expected = 10_000 / (at + 1) / total;
@@ -28,13 +28,13 @@ test("zipf items are chosen in proportion to 1/rank", () => {
   });
 });
 
-test("quantities stay within their bounds, and both bounds occur", () => {
+test("random order quantities stay within the configured range, and include both of its ends", () => {
   const choices = choicesOf({ ...defaultShopOptions, quantity: { low: 3, high: 5 } }, 0, names, all);
   const seen = new Set(Array.from({ length: 200 }, () => choices.quantity()));
   assert.deepEqual([...seen].sort(), [3, 4, 5]);
 });
 
-test("clients with the same seed make different choices, and a one-sided market overrides the mix of buys and sells", () => {
+test("two clients of one run choose different items, and a client never sells in a market that only allows buying", () => {
   const items = (client: number): string[] => {
     const choices = choicesOf(defaultShopOptions, client, names, all);
     return Array.from({ length: 50 }, () => choices.item());

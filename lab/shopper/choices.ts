@@ -14,7 +14,7 @@ export interface Choices {
   readonly below: (count: number) => number;
 }
 
-/** Limits of the market. */
+/** What the market allows in an order, which restricts a client's random choices. */
 export interface MarketLimits {
   /**
    * The only side (buy or sell) that the market allows, if any. It is a function because this may be discovered during
@@ -31,7 +31,7 @@ export function choicesOf(
   names: readonly string[],
   { oneSide, quantityMax }: MarketLimits,
 ): Choices {
-  // The client's number goes into the upper half of the seed, which the generator mixes in.
+  // Put the client's number into the upper 32 bits of the seed, so that each client gets its own random sequence.
   const random = seededRandom((options.seed % 2 ** 32) + (client % 2 ** 21) * 2 ** 32);
   const { low, high } = options.quantity;
   const pick = itemPicker(options.items, names, random);
@@ -40,7 +40,8 @@ export function choicesOf(
     quantity: () => Math.min(quantityMax, integerBetween(random, low, high)),
     side: () => {
       if (options.sides !== "mix") return options.sides;
-      // Always draw a random number, so that later values do not depend on the market.
+      // Draw even if the market allows only one side, so that the client's later random choices are the same in every
+      // market.
       const drawn = random() < 0.5 ? "buy" : "sell";
       return oneSide() ?? drawn;
     },

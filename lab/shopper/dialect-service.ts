@@ -1,9 +1,10 @@
 /**
- * A service with the API of another system. Its clients send no keys. An order whose connection broke is not
- * retried, because that could place it twice, unless a reply named a key for it (client/sender.ts).
+ * Lets `bazaar shop` use a server with another system's API (a *dialect*). Such clients send no idempotency keys. So an
+ * order whose connection broke is not retried, because that could place it twice, unless a reply has named a key for it
+ * (client/sender.ts).
  *
- * In a history, 200 means that an order was placed or found, and 5xx that its outcome is unknown. Other systems use
- * statuses differently, so each answer gets the status that our API has for its meaning.
+ * In a recorded history, 200 means that an order was placed or found, and 5xx that its outcome is unknown. Other
+ * systems use statuses differently, so each answer is recorded with the status that Bazaar's API would have used.
  */
 import { ClientFailure } from "../../src/client/failure.ts";
 import { MalformedReply, optionalInteger, optionalText } from "../../src/client/fields.ts";
@@ -17,10 +18,16 @@ import type { Call, DialectRequest } from "./dialects/dialect.ts";
 import { type ItemAnswer, type OrderAnswer, refusedWithPage, type Service } from "./port/service.ts";
 import { replyText } from "./reply-text.ts";
 
-/** How one kind of request is repeated, and which replies mean "no" although the dialect does not describe them. */
+/**
+ * For one kind of request: whether it may be retried (`effect`), and which replies count as a refusal or "not found"
+ * even though the dialect does not describe them.
+ */
 interface RequestPolicy {
   readonly effect: Effect;
-  /** `isPathKnown`: whether the server has understood such a request before. */
+  /**
+   * Whether the reply means "refused" or "not found". `isPathKnown` is true if the server has answered this kind of
+   * request properly before.
+   */
   readonly isDenial: (answer: Answered, isPathKnown: boolean) => boolean;
 }
 
@@ -35,16 +42,18 @@ const requestPolicies = {
     effect: {
       kind: "change",
       key: undefined,
-      // Another system may answer 503 after it has placed the order. Only `Retry-After` invites a repetition.
+      // Another system may answer 503 after it has placed the order, so a 503 proves that nothing happened only if it
+      // has `Retry-After`.
       isRejection: (answer) =>
         isClientError(answer) || (answer.status === 503 && answer.retryAfterMs !== undefined),
     },
-    // These statuses reject the credentials, the method and the encoding, whatever is ordered.
+    // 401, 405 and 415 reject the credentials, the method or the encoding, not the order, so they are errors and not
+    // refusals.
     isDenial: (answer) => isClientError(answer) && ![401, 405, 415].includes(answer.status),
   },
   query: {
     effect: { kind: "read" },
-    // A web framework's page for an unknown path must not pass for a lost order.
+    // An HTML error page may mean a wrong path rather than a lost order. Trust it only if the path has worked before.
     isDenial: (answer, isPathKnown) =>
       [400, 404, 410].includes(answer.status) && (isPathKnown || !isHtmlPage(answer)),
   },
@@ -56,7 +65,10 @@ export function dialectService(choice: DialectChoice, options: ClientOptions): S
   const sender = new Sender(options);
   const understoodCalls = new Set<object>();
 
-  /** Sends a request and parses its reply. After a denial, `value` is undefined. */
+  /**
+   * Sends a request and parses its reply. `value` is undefined if the server refused it, or found nothing, in a way
+   * that the dialect does not describe.
+   */
   const send = async <About, Told>(
     call: Call<About, Told>,
     about: About,
@@ -139,7 +151,7 @@ function attemptOf({ method, path, body, form }: DialectRequest, { token }: Clie
   return { method: method ?? "GET", path, headers, body: form ?? (body && JSON.stringify(body)) };
 }
 
-/** The reason of a refusal, in whatever form the service gives it. */
+/** Extracts the reason and the available units from a refusal in an unknown format. Falls back to the HTTP status. */
 function refusalIn(answer: Answered): {
   readonly reason: string;
   readonly available: number | undefined;

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { Histogram } from "./histogram.ts";
 
-test("a percentile is at least the exact one and at most 1.6 % (and a microsecond) above it", () => {
+test("a histogram's percentile is never below the exact value, and at most 1.6 % plus a microsecond above it", () => {
   fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 0, max: 60_000_000_000 }), { minLength: 1, maxLength: 200 }),
@@ -20,7 +20,7 @@ test("a percentile is at least the exact one and at most 1.6 % (and a microsecon
   );
 });
 
-test("mean, count and maximum are exact", () => {
+test("the latency histogram reports the exact count, mean and maximum", () => {
   const histogram = new Histogram();
   for (const ms of [1, 2, 9]) histogram.record(ms * 1e6);
   const { count, meanMs, maxMs } = histogram.summary();

@@ -28,7 +28,7 @@ export class Histogram {
     return this.#sumNs;
   }
 
-  /** Buckets are in microseconds; the first 64 are one microsecond wide. */
+  /** Records one latency, given in nanoseconds. The first 64 buckets are each one microsecond wide. */
   record(ns: number): void {
     const bucket = bucketOf(Math.floor(ns / 1_000));
     this.#counts[bucket] = (this.#counts[bucket] as number) + 1;
@@ -37,7 +37,10 @@ export class Histogram {
     if (ns > this.#maxNs) this.#maxNs = ns;
   }
 
-  /** The upper bound of the percentile's bucket, at most the maximum. */
+  /**
+   * Returns a percentile (`share` from 0 to 1) in milliseconds: the upper bound of its bucket, capped at the largest
+   * recorded latency.
+   */
   percentileMs(share: number): number {
     const rank = Math.ceil(this.#count * share);
     let passed = 0;

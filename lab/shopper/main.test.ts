@@ -34,14 +34,14 @@ test("in session mode, a client looks items up, orders, and verifies each of its
   assert.equal(shopExitCode(report), 0);
 });
 
-test("an item out of stock is looked up and not ordered", async (t) => {
+test("in session mode, a client that finds an item out of stock does not order it", async (t) => {
   const { url } = await fake(t, { quantity: 0 });
   const report = await startShop({ url, clients: 1, iterations: 5, p: 1 }).done;
   assert.equal(report.requests.lookup?.count, 5);
   assert.equal(report.requests.order, undefined);
 });
 
-test("expected refusals are counted by reason, and not as errors", async (t) => {
+test("`shop` counts orders refused for insufficient stock by their reason, and not as errors", async (t) => {
   const { url } = await fake(t, { quantity: 2 });
   const report = await startShop({
     url,
@@ -56,7 +56,7 @@ test("expected refusals are counted by reason, and not as errors", async (t) => 
   assert.equal(shopExitCode(report), 0);
 });
 
-test("in a market that only sells, clients that would buy and sell only buy", async (t) => {
+test("after the market refuses one sell order as not allowed, the simulated clients only buy", async (t) => {
   const {
     url,
     market: { orders },
@@ -72,7 +72,7 @@ test("in a market that only sells, clients that would buy and sell only buy", as
   assert.equal(orders.length, 39);
 });
 
-test("the same seed makes the same orders", async (t) => {
+test("two `shop` runs with the same seed place the same orders, and another seed places different ones", async (t) => {
   const run = async (seed: number): Promise<unknown[]> => {
     const {
       url,
@@ -93,7 +93,7 @@ for (const [fact, lie] of Object.entries({
   side: (order: Record<string, unknown>) => ({ ...order, type: order.type === "buy" ? "sell" : "buy" }),
   "lost order": () => undefined,
 })) {
-  test(`a service that misreports an order (${fact}) is detected, and the exit code shows it`, async (t) => {
+  test(`\`shop\` reports a mismatch and exits with 3 if the service misreports an order: ${fact}`, async (t) => {
     const { url } = await fake(t, { lie });
     const report = await startShop({ url, clients: 2, iterations: 5, p: 1, sides: "buy" }).done;
     assert(report.mismatchesTotal >= report.ordersPlaced);
@@ -104,13 +104,13 @@ for (const [fact, lie] of Object.entries({
   });
 }
 
-test("the report counts all contradictions, and prints the first ten", async (t) => {
+test("the report of `shop` counts all mismatches, but prints only the first ten", async (t) => {
   const { url } = await fake(t, { lie: () => undefined });
   const report = await startShop({ url, clients: 1, iterations: 20, p: 1 }).done;
   assert.match(formatShopReport(report), /WRONG: 2\d .*\n( {2}client 0: .*\n){10}.*--json lists more\)\n$/);
 });
 
-test("an order that somebody cancelled meanwhile is not a mismatch if its other fields are unchanged", async (t) => {
+test("`shop` accepts that someone else has cancelled one of its orders, as long as the order's other fields are unchanged", async (t) => {
   const shopWith = async (changed: object): Promise<number> => {
     const { url } = await fake(t, {
       lie: (order) => ({
@@ -127,7 +127,7 @@ test("an order that somebody cancelled meanwhile is not a mismatch if its other 
   assert((await shopWith({ totalMinor: 1 })) > 0);
 });
 
-test("a lookup that shows an older position than an acknowledged order is detected", async (t) => {
+test("`shop` reports a stale read if a look-up shows an older log position than an acknowledged order", async (t) => {
   const { url } = await fake(t, { readPosition: () => 1 });
   const report = await startShop({ url, clients: 1, iterations: 20, p: 1, sides: "buy", items: ["FishCo"] })
     .done;
@@ -135,7 +135,7 @@ test("a lookup that shows an older position than an acknowledged order is detect
   assert.equal(shopExitCode(report), 3);
 });
 
-test("dropped connections are retried under the same key: no errors, each order once", async (t) => {
+test("after a dropped connection, `shop` retries with the same idempotency key, so each order is placed once and no error is counted", async (t) => {
   const keys = new Set<string | undefined>();
   const {
     url,
@@ -162,7 +162,7 @@ test("dropped connections are retried under the same key: no errors, each order 
   assert(report.ordersReplayed >= 10);
 });
 
-test("a failure that a user would see is reported as an error with its message", async (t) => {
+test("an order that gets only 504s until its deadline is reported as an error with an unknown outcome", async (t) => {
   const { url } = await fake(t, {
     fault: ({ method }) => (method === "POST" ? { kind: "status", status: 504 } : undefined),
   });
@@ -184,7 +184,7 @@ test("a client stops verifying its orders after the first unanswered query", asy
   assert.equal(shopExitCode(report), 1);
 });
 
-test("`stop` lets pending orders finish, and then ends the run", async (t) => {
+test("stopping a `shop` run lets the pending orders finish before the run ends", async (t) => {
   let hang = true;
   const { url, requests } = await fake(t, {
     fault: ({ method }) => (method === "POST" && hang ? { kind: "hang" } : undefined),
@@ -198,7 +198,7 @@ test("`stop` lets pending orders finish, and then ends the run", async (t) => {
   assert.deepEqual([rounds, ordersPlaced, ordersInFlight], [3, 3, 0]);
 });
 
-test("query mode places a few orders and then only asks for them", async (t) => {
+test("in query mode, a client places ten orders and then only queries them", async (t) => {
   const {
     url,
     market: { orders },
@@ -215,7 +215,7 @@ test("query mode places a few orders and then only asks for them", async (t) => 
   assert((report.requests.query?.count ?? 0) >= 30);
 });
 
-test("a recording that cannot be written ends the run with a clear message", async (t) => {
+test("`shop --record` fails with a clear message if the history file cannot be written", async (t) => {
   const { url } = await fake(t);
   const record = join(tmpdir(), "no such folder", "history.jsonl");
   await assert.rejects(startShop({ url, record }).done, {
@@ -224,7 +224,7 @@ test("a recording that cannot be written ends the run with a clear message", asy
   });
 });
 
-test("the recording has a line for each operation", async (t) => {
+test("`shop --record` writes a header and one history line for each look-up, order and query", async (t) => {
   const { url } = await fake(t);
   const folder = await mkdtemp(join(tmpdir(), "bazaar-shop-"));
   t.after(() => rm(folder, { recursive: true }));
@@ -242,7 +242,7 @@ test("the recording has a line for each operation", async (t) => {
   assert.equal(count("query"), report.requests.query?.count);
 });
 
-test("a search by topic or by name finds the chosen item", async (t) => {
+test("in search mode, clients search by topic if items have topics, and otherwise by name", async (t) => {
   const paths = async (options: FakeOptions): Promise<ReadonlySet<string>> => {
     const { url, requests } = await fake(t, options);
     const report = await startShop({ url, clients: 1, iterations: 20, mode: "search" }).done;
@@ -255,19 +255,19 @@ test("a search by topic or by name finds the chosen item", async (t) => {
   assert((await paths({})).has("/api/stocks?q=FishCo"));
 });
 
-test("a search that shows an older state than an acknowledged order is detected", async (t) => {
+test("`shop` reports a stale read if a search shows an older log position than an acknowledged order", async (t) => {
   const { url } = await fake(t, { topics: ["sea"], listPosition: () => 1 });
   const report = await startShop({ url, clients: 1, iterations: 40, mode: "mixed", p: 0.5 }).done;
   assert(report.mismatches.some(({ what }) => what === "backward-read"));
 });
 
-test("in a market with topics a mixed shopper orders, looks up and searches", async (t) => {
+test("in mixed mode on a market with topics, clients send orders, look-ups and searches", async (t) => {
   const { url } = await fake(t, { topics: ["sea", "land"] });
   const { requests } = await startShop({ url, clients: 2, iterations: 50, mode: "mixed", p: 0.5 }).done;
   assert(requests.order && requests.lookup && requests.search);
 });
 
-test("the report shows latencies by request kind, the orders' outcomes, and the verdict", async (t) => {
+test("the report of `shop` shows latencies by request kind, the number of placed and refused orders, and the verdict", async (t) => {
   const { url } = await fake(t);
   const text = formatShopReport(await startShop({ url, clients: 1, iterations: 20, p: 1 }).done);
   assert.match(text, /^1 client, mode session, seed 1: 20 rounds/);
@@ -276,7 +276,7 @@ test("the report shows latencies by request kind, the orders' outcomes, and the 
   assert.match(text, /^verified: every order placed is there, as it was confirmed$/m);
 });
 
-test("faulty options and unknown items are refused", async (t) => {
+test("startShop rejects out-of-range options, and item names that the market does not have", async (t) => {
   const { url } = await fake(t);
   assert.throws(() => startShop({ url, clients: 0, p: 2 }), /clients must be .*; p must be/);
   await assert.rejects(startShop({ url, items: ["NoCo"] }).done, /no item NoCo; it has FishCo, BoarCo/);

@@ -1,6 +1,6 @@
 /**
- * `bazaar shop`: clients that read, order, and verify the service's answers. Also a library: tests start a run, break
- * things, and read the report.
+ * `bazaar shop`: simulated clients that look up items, place orders, and verify the service's answers. Tests also use
+ * it as a library: they start a run, inject faults, and read the report.
  */
 import { randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
@@ -17,13 +17,16 @@ import { openService, type Setup, setUp } from "./setup.ts";
 import { Shopper } from "./shopper.ts";
 import { Tally } from "./tally.ts";
 
-/** A running `shop`. */
+/** A handle on a `bazaar shop` run in progress. */
 export interface RunningShop {
-  /** Rejects only if the run could not start or could not record. */
+  /** Resolves to the final report. It rejects only if the run could not start, or could not write its history file. */
   readonly done: Promise<ShopReport>;
-  /** A snapshot for the progress line. */
+  /** Returns the run's current counters, from which the progress line is computed. */
   snapshot(): ShopSnapshot;
-  /** Start no more rounds. Pending requests are completed, then orders are verified. */
+  /**
+   * Ends the run gracefully: the clients start no new iterations, finish their pending requests, and then verify their
+   * orders.
+   */
   stop(): void;
 }
 
@@ -34,7 +37,7 @@ export function startShop(given: Partial<ShopOptions>): RunningShop {
   if (faults.length > 0) throw new RangeError(faults.join("; "));
   const tally = new Tally();
   const stopping = new AbortController();
-  // Each waiting client adds a listener.
+  // Lift the limit on listeners, because every client that waits for its turn listens to this signal.
   setMaxListeners(0, stopping.signal);
   return {
     done: run(options, tally, stopping),

@@ -7,19 +7,27 @@ export type ShopMode = "session" | "mixed" | "search" | "lookup" | "order" | "qu
 
 export interface ShopOptions {
   readonly url: string;
-  /** The API of another system; `undefined`: our public API. */
+  /** The API to speak if the server is another system; `undefined` for Bazaar's own API. */
   readonly dialect: DialectChoice | undefined;
   readonly token: string | undefined;
   /** Number of concurrent clients; each sends one request at a time. */
   readonly clients: number;
   /** Probability that a client orders an item that it found in stock. */
   readonly p: number;
-  /** Rounds of each client; `undefined`: until `seconds` are over or `stop` is called. */
+  /**
+   * How many iterations (see `mode`) each client runs. If `undefined`, it runs until `seconds` have passed or `stop` is
+   * called.
+   */
   readonly iterations: number | undefined;
   readonly seconds: number | undefined;
-  /** Rounds a second of all clients together, evenly spaced; `undefined`: as fast as answers come. */
+  /**
+   * Iterations per second over all clients, evenly spaced. If `undefined`, the clients run as fast as they get answers.
+   */
   readonly rate: number | undefined;
-  /** Determines all choices of items, quantities, sides and queries, but not the keys, which are always new. */
+  /**
+   * Seeds the random choices of items, quantities, sides and queries. Idempotency keys do not depend on it, and are new
+   * in every run.
+   */
   readonly seed: number;
   /** Whether clients buy or sell. `mix` draws both with equal probability, unless the market allows only one side. */
   readonly sides: "buy" | "sell" | "mix";
@@ -28,19 +36,26 @@ export interface ShopOptions {
   /** How items are chosen. `zipf` chooses the k-th item with a probability proportional to 1/k. */
   readonly items: "uniform" | "zipf" | readonly string[];
   /**
-   * - `session`: look an item up; if it is in stock, order it with probability `p`
-   * - `mixed`: with probability `p` an order, otherwise a lookup or, where items have topics, as often a search
-   * - `search`, `lookup`, `order`: only that
-   * - `query`: place a few orders, then ask for own orders by number
+   * What a client does in each iteration:
+   * - `session`: looks an item up and, if it is in stock, orders it with probability `p`
+   * - `mixed`: orders with probability `p`; otherwise looks an item up or, equally often if items have topics, searches
+   * - `search`, `lookup`, `order`: sends only that kind of request
+   * - `query`: queries one of its own orders by number, having placed a few at the start
    */
   readonly mode: ShopMode;
   /** Whether a client queries all its orders at the end, or only a sample during the run. */
   readonly verify: "all" | "sample";
   /** File for the history, in the format of `bazaar verify`. */
   readonly record: string | undefined;
-  /** State in the recording that nobody else changes these items, so that `verify` checks values exactly. */
+  /**
+   * Declares in the recorded history that no other client changes these items, so that `bazaar verify` can check values
+   * exactly.
+   */
   readonly alone: boolean;
-  /** How the market refills items by itself, for the recording. `undefined`: as the dialect's system does, if at all. */
+  /**
+   * The market's automatic restock rule, to be written into the recorded history. If `undefined`, the dialect's rule is
+   * used, if it has one.
+   */
   readonly restock: Restock | undefined;
   /** Time limit of a request, including all its retries. */
   readonly deadlineMs: number;
@@ -67,10 +82,10 @@ export const defaultShopOptions: ShopOptions = {
   deadlineMs: 30_000,
 };
 
-/** Rounds of each client where neither `iterations` nor `seconds` was given. */
+/** The number of iterations per client if neither `iterations` nor `seconds` is given. */
 export const defaultIterations = 100;
 
-/** Errors in the options, one sentence each. */
+/** Validates the options of `bazaar shop`. Returns one message for each invalid option. */
 export function shopOptionFaults(options: ShopOptions): string[] {
   const faults: string[] = [];
   const need = (condition: boolean, fault: string): void => {

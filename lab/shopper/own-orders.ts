@@ -1,4 +1,7 @@
-/** The orders of one client that are not verified yet. Their number is limited; the oldest are dropped first. */
+/**
+ * A bounded list of the orders that one simulated client has placed and not yet verified. When it is full, the oldest
+ * is dropped.
+ */
 import { assert } from "../../src/lib/assert.ts";
 import type { OwnOrder } from "./verify.ts";
 
@@ -22,7 +25,10 @@ export class OwnOrders {
     return this.#orders[index];
   }
 
-  /** Returns the oldest order if it had to be dropped; the caller should verify it now. */
+  /**
+   * Adds an order. If the list was full, returns the oldest order, which was dropped and which the caller should verify
+   * now.
+   */
   add(order: OwnOrder): OwnOrder | undefined {
     if (this.#orders.length < this.#max) {
       this.#orders.push(order);

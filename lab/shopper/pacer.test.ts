@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Pacer } from "./pacer.ts";
 
-test("tokens are evenly spaced, whoever takes them", () => {
+test("the rate limiter hands out evenly spaced time slots, even when several are reserved at once", () => {
   const pacer = new Pacer(100, () => 0);
   const reserved = [0, 0, 1e6, 1e6].map((now) => pacer.reserve(now));
   assert.deepEqual(reserved, [0, 1e7, 2e7, 3e7]);
 });
 
-test("after a stall there is no burst: at most one interval is caught up", () => {
+test("after a stall, the rate limiter grants at most one extra slot instead of a burst", () => {
   const pacer = new Pacer(100, () => 0);
   const now = 5e9;
   const reserved = Array.from({ length: 20 }, () => pacer.reserve(now));

@@ -1,6 +1,6 @@
 /**
- * A rate limiter shared by all clients: one token each 1/rate seconds. After a stall, unused tokens are dropped
- * except for one, so that a recovering service does not get a burst.
+ * A rate limiter shared by all simulated clients: it grants one time slot every 1/rate seconds. After a stall, it drops
+ * the missed slots except for one, so that a recovering service does not get a burst.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClockNs } from "../../src/client/clock.ts";
@@ -16,15 +16,15 @@ export class Pacer {
     this.#nextNs = clock();
   }
 
-  /** Reserve the next token and return its time. */
+  /** Reserves the next time slot, and returns its time in nanoseconds. */
   reserve(nowNs: number): number {
-    // Timers may be late by a few milliseconds; only that much is caught up.
+    // Make up for a timer that fired a few milliseconds late, but not for a longer stall, which would cause a burst.
     const at = Math.max(this.#nextNs, nowNs - Math.max(this.#intervalNs, lateMaxNs));
     this.#nextNs = at + this.#intervalNs;
     return at;
   }
 
-  /** Wait for a token; rejects when `signal` is aborted. */
+  /** Waits until the caller's time slot has come. Rejects if `signal` is aborted. */
   async take(signal: AbortSignal): Promise<void> {
     const now = this.#clock();
     const waitMs = (this.reserve(now) - now) / 1e6;
@@ -32,5 +32,5 @@ export class Pacer {
   }
 }
 
-/** The maximum delay that is caught up. */
+/** The longest lateness that the rate limiter makes up for by granting slots early, unless one interval is longer. */
 const lateMaxNs = 5e6;

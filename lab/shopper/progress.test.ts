@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { progressLine, snapshotOf } from "./progress.ts";
 import { Tally } from "./tally.ts";
 
-test("the progress line shows the current rate and latencies, not those of the whole run", () => {
+test("the progress line of `shop` shows the rate and latencies since the previous line, not those of the whole run", () => {
   const tally = new Tally();
   for (let i = 0; i < 1_000; i++) tally.latencies.order.record(100e6);
   tally.rounds = 1_000;
@@ -19,7 +19,7 @@ test("the progress line shows the current rate and latencies, not those of the w
   );
 });
 
-test("the progress line says when nothing is answered, and when orders are being verified", () => {
+test("the progress line of `shop` says when no answers are arriving, and when the final verification is running", () => {
   const tally = new Tally();
   const before = snapshotOf(tally, 0);
   assert.match(progressLine(before, snapshotOf(tally, 1e9)), /; no answer at present$/);

@@ -2,7 +2,7 @@
 import type { RequestKind, Tally } from "./tally.ts";
 import { requestKinds } from "./tally.ts";
 
-/** The counters at one snapshot. */
+/** The counters of a `shop` run at one moment. */
 export interface ShopSnapshot {
   readonly atNs: number;
   readonly shopping: boolean;
@@ -26,7 +26,7 @@ export function snapshotOf(tally: Tally, atNs: number): ShopSnapshot {
 
 const formatInteger = (value: number): string => Math.round(value).toLocaleString("en-US");
 
-/** The rate and mean latencies between two snapshots. */
+/** Formats the progress line: the orders so far, and the rate and mean latencies between the two snapshots. */
 export function progressLine(before: ShopSnapshot, now: ShopSnapshot): string {
   const seconds = (now.atNs - before.atNs) / 1e9;
   const latencies = requestKinds.flatMap((kind) => {

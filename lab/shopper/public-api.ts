@@ -1,4 +1,7 @@
-/** Our own API, through the typed client. All fields of its orders are compared. */
+/**
+ * Lets `bazaar shop` use Bazaar's own API, through the typed client. All scalar fields of its orders are compared
+ * between answers.
+ */
 
 import { BazaarClient } from "../../src/client/client.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
@@ -9,7 +12,10 @@ import { requestLimits } from "../../src/market/values/request-limits.ts";
 import type { ReportedOrder, Service, ShownItem } from "./port/service.ts";
 import { replyText } from "./reply-text.ts";
 
-/** Omits the secret, which only the first answer contains, and the lists and maps that shoppers do not use. */
+/**
+ * Flattens an order for comparison. It omits the order's secret, which only the first answer contains, and the nested
+ * lists and maps that the simulated clients do not use.
+ */
 function toReportedOrder(order: Order): ReportedOrder {
   const {
     lines,
@@ -36,7 +42,10 @@ function filterFor({ topic, name }: ShownItem): { readonly topic: string } | { r
   return topic === undefined ? { q: name } : { topic };
 }
 
-/** The client tries several paths at a server with another API, and reports none of them. So this repeats its first request. */
+/**
+ * Returns a failure whose message quotes the server's reply. At a server with a different API, the typed client tries
+ * several paths and reports none of the replies, so this sends its first request again.
+ */
 async function withReply(cause: ClientFailure, options: ClientOptions): Promise<ClientFailure> {
   const requester = new Requester(options);
   const request = requester.request("GET", "/-/items?limit=1");

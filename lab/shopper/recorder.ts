@@ -6,16 +6,16 @@ import { type FileHandle, open } from "node:fs/promises";
 import { OperatingFailure } from "../../src/lib/failure.ts";
 import type { HistoryHeader, Operation } from "../check/history.ts";
 
-/** Buffer size that triggers a write. */
+/** The history is written to disk once this many characters are buffered. */
 const chunkCharacters = 256 * 1024;
-/** Buffer limit during a write; above it callers of `add` must wait. */
+/** If this many characters pile up while a write is in progress, callers of `add` must wait for it. */
 const waitingCharactersMax = 16 * 1024 * 1024;
 
 type RequiredField = "client" | "op" | "start" | "end" | "status";
 type AllowUndefined<T> = { readonly [Field in keyof T]?: T[Field] | undefined };
 type Value = AllowUndefined<NonNullable<Operation["value"]>>;
 
-/** One line. Fields that do not apply may be undefined, and are left out of the file. */
+/** One line of a recorded history. Fields that do not apply may be undefined, and are left out of the file. */
 export type RecordedOperation = Pick<Operation, RequiredField> &
   AllowUndefined<Omit<Operation, RequiredField | "value" | "rows">> & {
     readonly value?: Value | undefined;
@@ -49,7 +49,10 @@ export class Recorder {
     return recorder;
   }
 
-  /** Returns a promise only when the caller must wait. Rejects when the file cannot be written. */
+  /**
+   * Appends an operation to the history. It returns a promise only if the buffer is full and the caller must wait, or
+   * if the file cannot be written; in that case the promise rejects.
+   */
   add(operation: RecordedOperation): Promise<void> | undefined {
     this.#waiting += `${JSON.stringify(operation)}\n`;
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
@@ -67,7 +70,8 @@ export class Recorder {
         await this.#file.appendFile(chunk);
       }
     } catch (error) {
-      // Nobody may be waiting for this write: the next `add` or `close` reports the error.
+      // Store the error instead of throwing, since nobody may be awaiting this write. The next `add` or `close` reports
+      // it.
       this.#failure = writeFailure(this.#path, error);
     } finally {
       this.#writing = undefined;

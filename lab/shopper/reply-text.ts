@@ -1,4 +1,4 @@
-/** Quotes a server's replies in messages. */
+/** Formats a server's replies for quoting in error messages: shortened, and without control characters. */
 import type { ClientFailure } from "../../src/client/failure.ts";
 import type { Answered, Attempt } from "../../src/client/transport.ts";
 

@@ -10,7 +10,7 @@ export function formatCount(count: number, one: string): string {
   return `${formatInteger(count)} ${one}${count === 1 ? "" : "s"}`;
 }
 
-/** Every request's latency by kind, as the client measured it. */
+/** Formats a table of client-side latencies, with one row per kind of request. */
 function latencyTable({ requests }: ShopReport): string[] {
   const row = (name: string, cells: readonly string[]): string =>
     name.padEnd(8) + cells.map((cell) => cell.padStart(11)).join("");
@@ -42,7 +42,7 @@ function orderLines(report: ShopReport): string[] {
   return lines;
 }
 
-/** Retries that were invisible to the user. */
+/** Formats how many requests the client library retried transparently, by cause. */
 function retryLines(report: ShopReport): string[] {
   const { retriesLost, retries503, retries504, retries429, ordersReplayed } = report;
   const causes = [
@@ -58,7 +58,7 @@ function retryLines(report: ShopReport): string[] {
   return [`requests sent again: ${told.join(", ")}${replayed}`];
 }
 
-/** The maximum number of examples. More would push the verdict off the screen. */
+/** The most errors or mismatches that the report lists. More would push the verdict off the screen. */
 const examplesMax = 10;
 
 function exampleLines(examples: readonly string[]): string[] {
@@ -90,7 +90,10 @@ const stockAdvice = {
   impossible: "`bazaar verify` needs order numbers for that",
 } as const satisfies Record<ShopReport["recording"], string>;
 
-/** Says what a run without contradictions has compared, and what it has not. */
+/**
+ * Formats the "checked" and "not checked" lines, which tell the user what a run without mismatches has actually
+ * verified.
+ */
 function scopeLines(report: ShopReport): string[] {
   const { everyOrderQueried, ordersPlaced, ordersVerified, confirmationsCompared, positionsCompared } =
     report;

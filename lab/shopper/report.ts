@@ -6,12 +6,12 @@ import { refusedWithPage, type Service } from "./port/service.ts";
 import { type Mismatch, type RequestKind, requestKinds, type Tally } from "./tally.ts";
 
 export interface ShopReport {
-  /** The dialect that was used; absent for our public API. */
+  /** The name of the other system's API that was used; absent for Bazaar's own. */
   readonly dialect?: string;
   readonly mode: ShopMode;
   readonly clients: number;
   readonly seed: number;
-  /** The time from the first round to the last, without the final verification. */
+  /** How long the clients shopped, not counting the final verification of their orders. */
   readonly seconds: number;
   readonly rounds: number;
   readonly roundsPerSecond: number;
@@ -20,22 +20,30 @@ export interface ShopReport {
   readonly ordersPlaced: number;
   readonly ordersRefused: Readonly<Record<string, number>>;
   readonly ordersReplayed: number;
-  /** Orders with unknown outcome. Each also counts as an error, unless the dialect has no keys for retries. */
+  /**
+   * The number of orders with unknown outcome. Each also counts as an error, unless the API has no idempotency keys
+   * with which to retry.
+   */
   readonly ordersUnknown: number;
-  /** How often an own order was compared with a query. */
+  /** The number of order queries whose answer was compared with the order's confirmation. */
   readonly ordersVerified: number;
-  /** Whether orders were placed, and each of them was compared with a query. */
+  /**
+   * Whether at least one order was placed, and every placed order was later queried and compared with its confirmation.
+   */
   readonly everyOrderQueried: boolean;
   /** Confirmations that were compared with their request. */
   readonly confirmationsCompared: number;
-  /** Items in look-ups and searches whose position was compared with that of an earlier answer. */
+  /**
+   * The number of item reads that were checked for staleness, by comparing their log position with that of an earlier
+   * answer.
+   */
   readonly positionsCompared: number;
   /**
-   * The kind of recording that `verify` gets. Only a complete recording lets it check quantities, and it needs order
-   * numbers.
+   * What `bazaar verify` can do with this run. It checks quantities only in a `complete` recording (`--record` with
+   * `--alone`). A recording is `impossible` if the API has no order numbers.
    */
   readonly recording: "complete" | "incomplete" | "impossible";
-  /** The request and reply of a dialect's first refusal. */
+  /** With another system's API: the first refused order's request and reply, as text. */
   readonly firstRefusal?: string;
   /** What happened to the first order of unknown outcome. */
   readonly firstUnknown?: string;
@@ -45,7 +53,7 @@ export interface ShopReport {
   readonly retries504: number;
   readonly retries429: number;
   readonly ordersResent: number;
-  /** Failures visible to a user; promised to be 0 while a majority of replicas is alive. */
+  /** The number of failures that a user would have seen. Bazaar promises 0 while a majority of replicas is alive. */
   readonly errors: number;
   readonly errorMessages: readonly string[];
   /** The longest time between two successive acknowledged orders; 0 with fewer than two. */
@@ -99,7 +107,10 @@ export function reportOf(
   };
 }
 
-/** Whether orders failed, and none was placed. Single orders of unknown outcome are normal for a dialect. */
+/**
+ * Whether no order was placed although some had an unknown outcome or got an HTML error page. A few unknown outcomes
+ * among placed orders are normal with another system's API.
+ */
 export function noOrderSucceeded({ ordersPlaced, ordersUnknown, ordersRefused }: ShopReport): boolean {
   return ordersPlaced === 0 && (ordersUnknown > 0 || refusedWithPage in ordersRefused);
 }

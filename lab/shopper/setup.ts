@@ -31,7 +31,8 @@ export async function setUp(options: ShopOptions): Promise<Setup> {
   try {
     const fault = unsupportedOption(options, service);
     if (fault !== undefined) throw new RangeError(fault);
-    // A built-in dialect lists items that a market may have, but a mapping file lists those that it must have.
+    // Only a mapping file's items must all exist. A built-in dialect lists candidates, of which a server may have only
+    // some.
     const mapped = typeof options.dialect === "object" ? options.dialect.items : undefined;
     const requested = typeof options.items === "string" ? mapped : options.items;
     const listing = await service.list(requested);
@@ -79,7 +80,10 @@ function chosenItems(
   });
 }
 
-/** A recording does not say which items share their stock, so `verify` would take a sale of one for a fault of another. */
+/**
+ * Removes bundles from the items of a recorded run, and throws if the user named one. A history does not say which
+ * items share stock, so `bazaar verify` would mistake a bundle's sale for an error in its component's stock.
+ */
 function independentItems(chosen: readonly ShownItem[], areNamed: boolean): readonly ShownItem[] {
   const items = chosen.filter(({ uses }) => uses === undefined);
   const bundle = chosen.find(({ uses }) => uses !== undefined);
@@ -104,7 +108,7 @@ function headerOf(
       );
     return { item: name, quantity, volume, ...(priceMinor !== undefined && { priceMinor }) };
   });
-  // lab/check/restocks.ts reads this rule.
+  // The restock rule goes into the history's header, where lab/check/restocks.ts reads it.
   const rules: object | undefined = restock && { restock };
   return { complete: true, ...told, ...(rules && { rules }), initial };
 }

@@ -45,7 +45,7 @@ function shopOf(clients: number): { readonly shop: Shop; readonly queried: reado
   return { shop, queried };
 }
 
-/** These choices never sample an order for immediate verification. */
+/** Fixed choices for the test's client. `chance` is always false, so no order is picked for immediate verification. */
 const choices: Choices = {
   item: () => item.name,
   quantity: () => 1,

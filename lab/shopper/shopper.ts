@@ -1,4 +1,7 @@
-/** One client: its rounds, and its orders until they are verified. */
+/**
+ * One simulated client of `bazaar shop`: it runs its shopping iterations, and remembers its orders until it has
+ * verified them.
+ */
 
 import { CheckedClient, type Shop } from "./checked-client.ts";
 import type { Choices } from "./choices.ts";
@@ -9,9 +12,9 @@ import { OwnOrders } from "./own-orders.ts";
  * the oldest one to be verified immediately, so that ordering never pauses.
  */
 const ownOrdersMax = 200_000;
-/** One order in this many is verified immediately. */
+/** On average, one in this many orders is queried and verified right after it is placed. */
 const sampleEvery = 16;
-/** Orders placed before query mode starts. */
+/** In query mode, how many orders each client places first, so that it has some to query. */
 const ordersBeforeQueries = 10;
 
 export class Shopper {
@@ -27,7 +30,7 @@ export class Shopper {
     this.#own = new OwnOrders(Math.ceil(remembered / shop.options.clients));
   }
 
-  /** Runs once before the rounds. */
+  /** In query mode, places the initial orders. Called once, before the first iteration. */
   async prepare(): Promise<void> {
     if (this.#shop.options.mode !== "query") return;
     for (let i = 0; i < ordersBeforeQueries; i++) await this.#order(this.#choices.item());
@@ -66,12 +69,15 @@ export class Shopper {
     tally.rounds++;
   }
 
-  /** Verify all own orders at the end. Stops at the first order without an answer. */
+  /**
+   * Queries and verifies all of this client's remaining orders, at the end of the run. Stops at the first query that
+   * gets no answer.
+   */
   async verifyAll(): Promise<void> {
     for (const own of this.#own.takeAll()) if (!(await this.#client.verify(own))) break;
   }
 
-  /** If items have topics, half of the reads are searches. */
+  /** Reads an item: by a look-up or, half of the time if the item has a topic, by a search. */
   async #browse(name: string): Promise<void> {
     const hasTopic = this.#shop.items.get(name)?.topic !== undefined;
     if (hasTopic && this.#choices.chance(0.5)) await this.#search(name);

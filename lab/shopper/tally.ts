@@ -17,7 +17,10 @@ export interface Mismatch {
 /** The maximum number of mismatches that are reported in detail. Further ones are only counted. */
 const mismatchesMax = 100;
 const errorMessagesMax = 20;
-/** A repeated order number is noticed if the numbers have advanced by less than this since its first use. */
+/**
+ * How many recent order numbers are remembered. A duplicate number is detected only if the numbers have advanced by
+ * less than this since its first use.
+ */
 const recentNumbersMax = 2 ** 16;
 
 export class Tally {
@@ -33,19 +36,22 @@ export class Tally {
   mismatchesTotal = 0;
   errors = 0;
   placed = 0;
-  /** Orders that had already been placed by an earlier attempt under the same key. */
+  /** The number of orders whose retry got the stored reply of an earlier attempt with the same idempotency key. */
   replayed = 0;
   unknown = 0;
   verified = 0;
-  /** Confirmations that repeat a part of their request, and were compared with it. */
+  /** The number of confirmations that echoed some field of their request, and so could be compared with it. */
   confirmationsCompared = 0;
-  /** Items in look-ups and searches whose position was compared with that of an earlier answer. */
+  /**
+   * The number of item reads that were checked for staleness, by comparing their log position with that of an earlier
+   * answer.
+   */
   positionsCompared = 0;
   firstRefusal: string | undefined;
   firstUnknown: string | undefined;
   rounds = 0;
   ordersInFlight = 0;
-  /** False during the final verification. */
+  /** True while the clients are shopping; false during the final verification of their orders. */
   shopping = true;
   writeGapNs = 0;
   #lastPlacedNs: number | undefined;

@@ -1,4 +1,4 @@
-/** Compares an order with what the service returned earlier. Pure. */
+/** Pure functions that compare an order, as the service reports it, with the request and with earlier answers. */
 import type { OrderRequest, ReportedOrder, ShownItem } from "./port/service.ts";
 
 /** An acknowledged order: the request and its confirmation. */
@@ -12,19 +12,19 @@ export interface Difference {
   readonly got: unknown;
 }
 
-/** The fields that differ, of those that both orders have. */
+/** Lists the fields that both orders have, but with different values. */
 export function differences(expected: ReportedOrder, got: ReportedOrder): Difference[] {
   return Object.keys(expected)
     .filter((fact) => fact in got && expected[fact] !== got[fact])
     .map((fact) => ({ fact, expected: expected[fact], got: got[fact] }));
 }
 
-/** The fields that do not change when somebody cancels the order. */
+/** Removes `status` and `cancelledAt` from an order, leaving the fields that a cancellation does not change. */
 export function withoutStatus({ status: _, cancelledAt: __, ...agreed }: ReportedOrder): ReportedOrder {
   return agreed;
 }
 
-/** The expected fields of the confirmation. `item`: the requested item, if known. */
+/** Returns the fields that the confirmation of `request` must have. `item` is the ordered item, if known. */
 export function expectedConfirmation(
   request: OrderRequest,
   item: ShownItem | undefined,

@@ -26,20 +26,20 @@ function names(target: Target, status: ClusterStatus, busy: readonly string[] = 
   return seen;
 }
 
-test("the target leader is the current leader, and the target follower any other replica", () => {
+test('a fault aimed at "leader" hits the current leader, and one aimed at "follower" hits any other replica', () => {
   assert.deepEqual(names("leader", cluster("order-2")), new Set(["order-2"]));
   assert.deepEqual(names("follower", cluster("order-2")), new Set(["order-1", "order-3"]));
   assert.deepEqual(names("all replicas", cluster("order-2")), new Set(Object.keys(roles)));
 });
 
-test("down or busy processes are never targeted, and a fault has no target if a required role is missing", () => {
+test("a fault never hits a process that is down or under another fault, and is skipped if no suitable process remains", () => {
   assert.deepEqual(names("follower", cluster("order-2", ["order-1"])), new Set(["order-3"]));
   assert.deepEqual(names("front-end", cluster("order-2"), ["frontend-1"]), new Set(["frontend-2"]));
   assert.throws(() => names("leader", cluster(null)), NoTarget);
   assert.throws(() => names("follower and catalog", cluster("order-1"), ["catalog-1"]), NoTarget);
 });
 
-test("every target exists in a healthy market, and faults of links, disk space and clock may overlap with others", () => {
+test("every fault target can be resolved in a healthy market, and link, disk-space and clock faults do not reserve processes", () => {
   for (const target of Object.keys(targets) as Target[]) {
     assert.ok(names(target, cluster("order-3")).size > 0, target);
   }
@@ -49,7 +49,7 @@ test("every target exists in a healthy market, and faults of links, disk space a
   assert.deepEqual(affectedBy("clock-jump", "all"), ["clock"]);
 });
 
-test("one link or all links are cut, in one or both directions, and slow links are not cut", () => {
+test("each kind of link fault cuts the expected links and directions, and slow-links only adds a delay", () => {
   const peers = ["order-2", "order-3", "frontend-1"];
   const plan = (kind: Parameters<typeof planLinkFault>[0]) =>
     planLinkFault(kind, "order-1", peers, seededRandom(1));

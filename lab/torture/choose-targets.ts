@@ -1,16 +1,21 @@
-/** Resolves the target of a fault to processes: the current leader, a running follower. Pure. */
+/**
+ * Resolves a fault's abstract target, such as "leader" or "follower", to concrete processes. It has no side effects.
+ */
 import { present } from "../../src/lib/assert.ts";
 import { integerBetween, type Random } from "../../src/lib/random.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { ProcessRow } from "../harness/market.ts";
 import { type Role, rolesOf, type Target } from "./fault-kinds.ts";
 
-/** No process fits the target of a fault. */
+/** Thrown when a fault cannot be injected because no suitable process is available. The fault is then skipped. */
 export class NoTarget extends Error {
   override readonly name = "NoTarget";
 }
 
-/** Chooses running processes that are not `busy` with another fault; of several that fit, one is drawn. */
+/**
+ * Chooses the running processes that a fault will hit, leaving out those in `busy`, which are under another fault. If
+ * several have the required role, one is drawn at random.
+ */
 export function chooseTargets(
   target: Target,
   { leader, processes }: ClusterStatus,

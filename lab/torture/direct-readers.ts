@@ -1,8 +1,8 @@
 /**
- * Readers that ask every order replica directly for its latest state, whether it leads or not. A front-end asks only
- * the replica that it believes to be the leader, which would hide a replica that wrongly believes it still leads.
- * Questions are sent without waiting for answers: the interesting ones are those that a paused replica finds when it
- * resumes.
+ * Readers that bypass the front-ends and ask every order replica for its latest state, whether it leads or not. A
+ * front-end asks only the replica that it believes to be the leader, which would hide a replica that wrongly believes
+ * it still leads. Reads are sent without waiting for answers, because the interesting ones are those that a paused
+ * replica finds when it resumes.
  */
 
 import { readItemRows } from "../../src/api/http/reads/decoding.ts";
@@ -14,7 +14,7 @@ import { readRequests } from "../../src/protocol/reads/read-request.ts";
 import { type ReadReply, serviceFrames } from "../../src/protocol/service.ts";
 import type { RecordedOperation } from "../shopper/recorder.ts";
 
-/** The maximum number of unanswered reads per replica. At the limit, no more are sent. */
+/** The most unanswered reads that one direct reader may have. At this limit, it sends no more. */
 const waitingMax = 20_000;
 /** The first client id of the direct readers. It is above the ids of all other clients in a history. */
 const firstClient = 10_000;
@@ -26,14 +26,17 @@ export interface DirectReaderOptions {
   readonly ports: readonly number[];
   readonly items: readonly string[];
   /**
-   * A process that resumes handles its connections in the order in which data arrived on them. With several readers
-   * it is likely that a question is handled before the message about the new leader.
+   * How many connections read from each replica. A resumed process handles its connections in the sequence in which
+   * data arrived, so with several it is likely to handle a read before it learns of the new leader.
    */
   readonly readersPerReplica: number;
   readonly askEveryMs: number;
 }
 
-/** Receives each read as an operation of a history; without a `value`, the replica does not know the item. */
+/**
+ * Receives each answered read as a history operation. An operation without `value` means that the replica did not know
+ * the item.
+ */
 type ReadListener = (operation: RecordedOperation) => void;
 
 interface PendingRead {
@@ -106,7 +109,7 @@ class DirectReader {
   }
 }
 
-/** The readers run until `close` is called. */
+/** Starts several direct readers for each replica. They run until `close` is called. */
 export class DirectReaders {
   readonly #readers: readonly DirectReader[];
 

@@ -1,6 +1,6 @@
 /**
- * Applies faults to the processes of a market, and undoes them. The target is resolved when the fault begins: who
- * leads then, which follower runs. A fault without a target is skipped.
+ * Injects faults into the processes of a market, and undoes them. A fault's target, such as "leader", is resolved to a
+ * process when the fault begins. If no process fits, the fault is skipped.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicNs } from "../../src/client/clock.ts";
@@ -18,7 +18,7 @@ import { minorityOf, type PlannedFault } from "./schedule.ts";
 import { SyncFaults } from "./sync-faults.ts";
 import type { WallClock } from "./wall-clock.ts";
 
-/** What some faults need besides the market. */
+/** Controls for the disks and the wall clock, which only the faults `full-disk` and `clock-jump` need. */
 export interface FaultTools {
   /** Each replica's own disk. The map is empty if the replicas share the machine's disk. */
   readonly disks?: ReadonlyMap<string, ResizableDisk>;
@@ -29,7 +29,9 @@ export interface Injected {
   readonly kind: FaultKind;
   /** What was done, and to which processes. */
   readonly description: string;
-  /** When the fault began, in nanoseconds of the history's clock. */
+  /**
+   * When the fault began, in nanoseconds on the same monotonic clock as the recorded history. `to` is when it ended.
+   */
   readonly from: number;
   readonly to: number;
   /** Whether the fault affected the leader of that moment. */
@@ -48,7 +50,7 @@ const otherLeaderWithinMs = 10_000;
 const downMsMax = 1_500;
 const pauseMsMax = 1_500;
 const stutterMsMax = 350;
-/** The pause begins this long before the kill. */
+/** For `kill-unseen`: how long the front-end is paused before the leader is killed. */
 const pausedBeforeMs = 20;
 const leftBytesMax = 256 * 1024;
 
@@ -68,7 +70,9 @@ const damages: Partial<Record<FaultKind, (replica: string, random: Random) => st
   "lost-disk": loseDisk,
 };
 
-/** Wait, and then undo a fault, even if the wait fails. */
+/**
+ * Lets a fault last for `ms`, then calls `undo`, even if the wait fails. Returns the duration as text for the report.
+ */
 async function undoAfter(ms: number, undo: () => unknown): Promise<string> {
   try {
     await sleep(ms);
@@ -81,7 +85,9 @@ async function undoAfter(ms: number, undo: () => unknown): Promise<string> {
 export class FaultInjector {
   readonly #market: Market;
   readonly #tools: FaultTools;
-  /** Processes that a running fault has killed, paused or traced: other faults leave them alone. */
+  /**
+   * The names of processes that an ongoing fault has killed, paused or attached to. Other faults must not target them.
+   */
   readonly #busy = new Set<string>();
   /** Replicas whose disks were damaged since all replicas were last healthy. */
   readonly #damaged = new Set<string>();
@@ -120,7 +126,7 @@ export class FaultInjector {
       const cluster = await this.#market.status();
       const rows = chooseTargets(target, cluster, this.#busy, random);
       const names = rows.map(({ name }) => name);
-      // A restart reserves its processes one after another.
+      // A rolling restart is exempt here, because it marks each process as busy only during that process's own restart.
       if (affects === undefined && action !== "restart") reserved = names;
       for (const name of reserved) this.#busy.add(name);
       const from = monotonicNs();
@@ -154,7 +160,7 @@ export class FaultInjector {
     this.#market.signal("SIGCONT", processes);
     await this.#market.ask({ verb: "heal" });
     for (const { name, life } of processes) {
-      // The supervisor may be about to start the process by itself.
+      // Ignore a refusal: the supervisor may already be restarting the process itself.
       if (life === "down" || life === "failed") await this.#market.start(name).catch(() => undefined);
     }
   }
@@ -169,7 +175,10 @@ export class FaultInjector {
     return await undoAfter(ms, () => this.#market.signal("SIGCONT", rows));
   }
 
-  /** Pause one process at a time, for about as long as a lease or an election takes. */
+  /**
+   * Repeatedly pauses a random one of the target processes, each time for up to about the length of a lease or an
+   * election.
+   */
   async #stutter({ rows, random, lastsMs }: FaultContext): Promise<string> {
     const until = performance.now() + lastsMs;
     while (performance.now() < until) {
@@ -278,8 +287,8 @@ export class FaultInjector {
   }
 
   /**
-   * Pause the replica with the highest id until it loses leadership. It gets it back by a transfer, during which one
-   * of the two replicas is killed or paused.
+   * Provokes a transfer of leadership, and may disturb it. The preferred replica (highest id) is paused until it loses
+   * leadership. When leadership is transferred back to it, one of the two replicas involved may be killed or paused.
    */
   async #handOver({ cluster, random }: FaultContext): Promise<string> {
     const heir = present(cluster.processes.filter(({ role }) => role === "order").at(-1), "a replica");

@@ -1,11 +1,14 @@
-/** The faults of `torture` as data. fault-injector.ts has a function for each action. */
+/** The catalogue of faults that `bazaar torture` can inject. fault-injector.ts implements each `Action`. */
 import type { faultNames } from "../../src/protocol/fault-names.ts";
 
-/** A role in the market, or a resource that all processes share. */
+/** The role of a process at the moment when a fault hits it. */
 export type Role = "leader" | "follower" | "front-end" | "catalog";
 export type AffectedResource = Role | "links" | "space" | "clock" | "everything";
 
-/** The processes that a fault strikes: one of each role, or all of them if the name begins with `all`. */
+/**
+ * Maps each fault target to the roles that it hits: one process of each role, or all of them if the target's name
+ * begins with `all`.
+ */
 export const targets = {
   leader: ["leader"],
   follower: ["follower"],
@@ -43,9 +46,15 @@ interface Fault {
   readonly description: string;
   /** The possible targets, of which one is drawn for each injection. */
   readonly targets: readonly Target[];
-  /** The bounds of the fault's duration in milliseconds, which is drawn log-uniformly; without them it ends by itself. */
+  /**
+   * The range of the fault's duration in milliseconds, from which it is drawn log-uniformly. Absent for a fault that
+   * ends by itself, such as a kill.
+   */
   readonly lasts?: readonly [low: number, high: number];
-  /** The resource that the fault affects instead of the target's roles. The target's processes keep running. */
+  /**
+   * If set, the fault occupies this shared resource instead of its target's roles, when deciding which faults may
+   * overlap.
+   */
   readonly affects?: AffectedResource;
 }
 
@@ -74,7 +83,8 @@ export const faultKinds = {
     "all catalogs",
     "all replicas",
   ]),
-  // Lasts about as long as a lease: the front-end resumes with a lease of the dead leader, and requests that waited.
+  // The pause lasts about as long as a lease, so the front-end resumes with a lease from the dead leader, and with
+  // requests waiting.
   "kill-unseen": fault(
     "kill-while-paused",
     "the leader killed while a front-end is paused",
@@ -141,7 +151,10 @@ export type FaultKind = keyof typeof faultKinds;
 
 export const allFaultKinds = Object.keys(faultKinds) as readonly FaultKind[];
 
-/** What the fault affects with this target. Two faults may overlap only if they affect different things. */
+/**
+ * The roles or shared resources that a fault occupies with this target. Two faults may overlap in time only if these
+ * are disjoint.
+ */
 export function affectedBy(kind: FaultKind, target: Target): readonly AffectedResource[] {
   const { affects } = faultKinds[kind];
   return affects === undefined ? rolesOf(target) : [affects];

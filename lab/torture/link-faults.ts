@@ -1,11 +1,14 @@
 /**
- * Draws what happens to a replica's links. The supervisor applies it (`cut`, `slow`), and `heal` ends all of it.
- * Pure.
+ * Plans a network fault for one replica: which of its links are cut or slowed. This module only draws the plan. The
+ * supervisor applies it with `cut` and `slow`, and `heal` undoes it.
  */
 import { present } from "../../src/lib/assert.ts";
 import { integerBetween, type Random } from "../../src/lib/random.ts";
 
-/** What is cut off from the replica: one other process or all, in both directions or in one. */
+/**
+ * For each kind of link cut: whether the replica is cut off from one other process or from all, and whether only in one
+ * direction.
+ */
 const cutKinds = {
   "cut-link": { peers: "one", oneWay: false },
   "cut-one-way": { peers: "one", oneWay: true },

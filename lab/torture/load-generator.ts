@@ -19,15 +19,15 @@ import { PipelinedReader } from "./pipelined-reader.ts";
 import { hotItems, itemNames, topicOf, topics } from "./test-market.ts";
 
 export interface LoadOptions {
-  /** Clients of each kind for each front-end. */
+  /** `writers`, `readers` and `crossReaders` are the numbers of clients of each kind per front-end. */
   readonly writers: number;
   readonly readers: number;
   readonly crossReaders: number;
-  /** Orders a second, all writers together; `undefined`: as fast as orders are answered. */
+  /** Orders per second over all writers. If `undefined`, they order as fast as they get answers. */
   readonly rate?: number;
-  /** Rounds a second, all readers together. */
+  /** Iterations per second over all readers; each iteration reads at two front-ends. */
   readonly readRate?: number;
-  /** Interval of each pipelined reader; 0: none are started. */
+  /** The time between two reads of each pipelined reader. With 0, no pipelined readers are started. */
   readonly pipelinedEveryMs: number;
   /** Seeds every random choice; 0 if not given. */
   readonly seed?: number;
@@ -37,11 +37,13 @@ const clientsPerKind = 1_000;
 /** Pipelined readers for each front-end. */
 const pipelinedReadersPerEndpoint = 3;
 const pipelinedListShare = 0.05;
-/** How long a cross reader polls for a change, and how often. */
+/**
+ * How long a cross reader polls one front-end for a change before giving up. `crossReadPollMs` is its polling interval.
+ */
 const crossReadWithinNs = 2e9;
 const crossReadPollMs = 2;
 const hotShare = 0.7;
-/** Probability of another order line, for each line. */
+/** After each line of a random order, the probability that another line follows. */
 const anotherLineShare = 0.15;
 const cancelledShare = 0.2;
 const verifiers = 32;
@@ -60,9 +62,9 @@ export class LoadGenerator {
   readonly #loops: Promise<void>[] = [];
   readonly #pipelined: PipelinedReader[] = [];
   readonly #background = new Set<Promise<unknown>>();
-  /** The first unexpected error. It stops the load; `progress` and `stop` rethrow it. */
+  /** The first unexpected error of any client. It stops the load, and `waitForOrders` and `stop` rethrow it. */
   #failure: unknown;
-  /** Changes that were read at one front-end and then at once at another. */
+  /** How often a change was first seen at one front-end and then immediately read at another. */
   crossReads = 0;
   pipelinedReads = 0;
 
@@ -123,7 +125,7 @@ export class LoadGenerator {
         const loadClient = { client, endpoint, random: this.#randomOf(client) };
         const loop = async (): Promise<void> => {
           while (!signal.aborted) {
-            // The wait ends early only when the load stops.
+            // `take` rejects only when the load is stopped, which the next line checks.
             await pacer?.take(signal).catch(() => undefined);
             if (!signal.aborted) await step(loadClient);
           }
@@ -153,10 +155,11 @@ export class LoadGenerator {
     });
     const dice = random();
     if (placed === undefined) return;
-    // Reads at the other front-end are not awaited: orders at this front-end must go on while the other one is paused.
+    // Requests to the other front-end are not awaited, so that orders at this front-end continue while the other is
+    // paused.
     const other = this.#recorder.other(endpoint);
-    // Only orders of cold items are cancelled, because cancellations make the history of a busy item expensive to
-    // search.
+    // Cancel only orders of rarely used items: cancellations would make the linearizability search on a busy item too
+    // expensive.
     if (dice > 1 - cancelledShare && !lines.some((one) => hotItems.includes(one.name))) {
       this.#runInBackground(this.#recorder.cancel(client, other, placed));
       return;
@@ -221,7 +224,10 @@ export class LoadGenerator {
     await this.#recorder.query(client, to, nextNumber);
   }
 
-  /** Whether the condition becomes true in time. `undefined` ends the wait. */
+  /**
+   * Polls `condition` for up to `crossReadWithinNs`, and returns whether it became true. It gives up at once if
+   * `condition` returns `undefined`.
+   */
   async #pollFor(condition: () => Promise<boolean | undefined>): Promise<boolean> {
     const until = monotonicNs() + crossReadWithinNs;
     while (monotonicNs() < until && !this.#stopping.signal.aborted) {
@@ -248,7 +254,7 @@ export class LoadGenerator {
     this.#pipelined.push(reader);
   }
 
-  /** Continue without waiting for the answer. */
+  /** Lets a request complete in the background. `stop` waits for it, and its failure stops the load. */
   #runInBackground(request: Promise<unknown> | undefined): void {
     if (request === undefined) return;
     const left: Promise<unknown> = request
@@ -257,7 +263,7 @@ export class LoadGenerator {
     this.#background.add(left);
   }
 
-  /** Wait until this many more changes are answered. */
+  /** Waits until `orders` more writes (orders or cancellations) have been answered. Throws after `withinMs`. */
   async waitForOrders(orders: number, withinMs = 60_000): Promise<void> {
     const { answered } = this.#recorder;
     const target = answered.length + orders;

@@ -8,7 +8,7 @@ import { seededRandom } from "../../src/lib/random.ts";
 import { flipBit, logFiles, loseDisk, segmentsOf, tearLog } from "./log-damage.ts";
 
 const names = ["segment-1.wal", "segment-2.wal", "segment-3.wal"] as const;
-/** The last segment is preallocated, and not in use yet. */
+/** The bytes of a fake log's three segment files. The last one is preallocated with zeros, and not in use yet. */
 const contents: readonly Buffer[] = [
   Buffer.concat([Buffer.alloc(300, 7), Buffer.alloc(212)]),
   Buffer.concat([Buffer.alloc(100, 9), Buffer.alloc(100), Buffer.alloc(100, 3), Buffer.alloc(212)]),
@@ -38,12 +38,12 @@ function bitsChanged(a: Buffer, b: Buffer): number {
   return bits;
 }
 
-test("a log's files include the preallocated next segment, which has no records yet", (t) => {
+test("logFiles lists a preallocated empty segment, and segmentsOf leaves it out", (t) => {
   const directory = replica(t);
   assert.deepEqual([logFiles(directory).length, segmentsOf(directory).length], [3, 2]);
 });
 
-test("exactly one bit of the log's records is flipped, at a place that the seed determines", (t) => {
+test("flipBit changes exactly one bit in one segment of a replica's log", (t) => {
   const directory = replica(t);
   let before = contents;
   for (let seed = 0; seed < 50; seed++) {
@@ -55,7 +55,7 @@ test("exactly one bit of the log's records is flipped, at a place that the seed 
   }
 });
 
-test("the last segment is truncated by only a few bytes, so that the damage stays detectable", (t) => {
+test("tearLog cuts at most 40 bytes off the last segment, so that the damage stays detectable, but cuts earlier segments anywhere", (t) => {
   let deep = 0;
   for (let seed = 0; seed < 50; seed++) {
     const directory = replica(t);
@@ -69,7 +69,7 @@ test("the last segment is truncated by only a few bytes, so that the damage stay
   assert.ok(deep > 0, "earlier segments are cut too, anywhere");
 });
 
-test("a disk loss deletes all files, only the log, or only the database", (t) => {
+test("loseDisk deletes either all of a replica's files, only its log, or only its database", (t) => {
   const left = new Set<string>();
   for (let seed = 0; seed < 30; seed++) {
     const directory = replica(t);

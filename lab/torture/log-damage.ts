@@ -3,24 +3,27 @@ import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "
 import { join } from "node:path";
 import { integerBetween, type Random } from "../../src/lib/random.ts";
 
-/** The most bytes that are cut off the last segment. Every record is longer than this. */
+/**
+ * The most bytes that `tearLog` cuts off the last segment. Every record is longer, so the cut always falls inside the
+ * last record.
+ */
 const lastBytesTorn = 40;
 
 export interface Segment {
   readonly path: string;
   readonly bytes: Buffer;
-  /** The offset after the last byte that is not zero: segments are preallocated with zeros. */
+  /** The length of the segment's used part, up to its last non-zero byte. Segments are preallocated with zeros. */
   readonly end: number;
 }
 
-/** The files of a replica's log, ascending. The last one may be preallocated, and not in use yet. */
+/** The paths of a replica's log segments, oldest first. The last one may be preallocated, and not in use yet. */
 export function logFiles(replica: string): readonly string[] {
   const directory = join(replica, "log");
   const names = readdirSync(directory).filter((name) => name.endsWith(".wal"));
   return names.sort().map((name) => join(directory, name));
 }
 
-/** The files that contain records, ascending. */
+/** Reads those of a replica's log segments that contain records, oldest first. */
 export function segmentsOf(replica: string): readonly Segment[] {
   const segments = logFiles(replica).map((path) => {
     const bytes = readFileSync(path);
@@ -31,7 +34,10 @@ export function segmentsOf(replica: string): readonly Segment[] {
   return segments.filter(({ end }) => end > 0);
 }
 
-/** Flip one bit of a byte that is not zero: zeros lie between records. Returns a description. */
+/**
+ * Flips one random bit in a replica's log, and returns a description. Zero bytes are skipped, because they may be
+ * padding between records.
+ */
 export function flipBit(replica: string, random: Random): string {
   const segments = segmentsOf(replica);
   const segment = segments[integerBetween(random, 0, segments.length - 1)];
@@ -45,9 +51,9 @@ export function flipBit(replica: string, random: Random): string {
 }
 
 /**
- * Truncate a segment: the last one within its last record, as a crash might, any other one anywhere. The last segment
- * is not truncated further, because a log that ends between two records cannot be told from a log that was never
- * longer.
+ * Truncates a random log segment, and returns a description. The last segment is cut within its last record, as a crash
+ * might do; any other is cut anywhere. The last one is not cut further, because a log that ends between two records
+ * cannot be told from a log that was never longer.
  */
 export function tearLog(replica: string, random: Random): string {
   const segments = segmentsOf(replica);
@@ -61,13 +67,13 @@ export function tearLog(replica: string, random: Random): string {
   return `${path} cut to ${length} of ${end} bytes${isLast ? ", the last segment" : ""}`;
 }
 
-/** Lose all files of the directory, the log, or the database. */
+/** Deletes, at random, all of a replica's files, only its log, or only its database. Returns a description. */
 export function loseDisk(replica: string, random: Random): string {
   const what = (["everything", "the log", "the database"] as const)[integerBetween(random, 0, 2)];
   for (const name of readdirSync(replica)) {
     const gone =
       what === "everything" || (what === "the log" ? name === "log" : name.startsWith("orders.sqlite"));
-    // The log's directory stays, as after a replaced disk was mounted.
+    // Keep the empty log directory, as if a replacement disk had been mounted there.
     if (gone && what === "the log")
       for (const file of readdirSync(join(replica, name)))
         rmSync(join(replica, name, file), { recursive: true });

@@ -1,6 +1,6 @@
 /**
- * `bazaar torture`: runs a market of real processes under load, injects every kind of fault that the promises cover,
- * and checks everything that clients saw.
+ * `bazaar torture`: runs a market of real processes under load, injects every kind of fault that Bazaar promises to
+ * survive, and checks every answer that the clients got.
  */
 import { randomInt } from "node:crypto";
 import { cpSync, mkdtempSync, readlinkSync, renameSync, rmSync } from "node:fs";
@@ -23,26 +23,26 @@ export interface TortureOptions extends ClusterShape {
   readonly seconds: number;
   readonly kinds: readonly FaultKind[];
   readonly seed: number;
-  /** Clients that wait for their answers, in total. */
+  /** The total number of clients that send one request at a time. Pipelined and direct readers come on top. */
   readonly clients: number;
   /** Orders a second, in total; about as many reads are sent. */
   readonly rate: number;
-  /** File for the history; without it the history is kept only if there are anomalies. */
+  /** Where to save the recorded history. If omitted, the history is kept only when the run finds anomalies. */
   readonly record?: string;
 }
 
-/** A gap belongs to a fault if it ends within this time after it. */
+/** A pause in answered orders is attributed to a fault if it ends during the fault or within this time after it. */
 const gapWithinNs = 5e9;
-/** Size of each replica's disk; only written data takes memory. */
+/** The size of each replica's in-memory disk (tmpfs). Only the data actually written takes memory. */
 const diskMebibytes = 4_096;
 const directReaders = { items: hotItems, readersPerReplica: 2, askEveryMs: 40 } as const;
 /**
- * Keeps as little log as possible, in small files, so that replicas copy each other's states and disks fill up quickly; and
- * caches that hold fewer entries than there are items, so that entries are evicted.
+ * Small limits that provoke rare code paths. A short log in small segments makes replicas catch up by snapshot, and
+ * disks fill up quickly. A cache with fewer entries than there are items causes evictions.
  */
 const tightLimits = { logKeep: 0, logSegment: 0.0625, cache: 64 } as const;
 
-/** Faults that need a tool, and why it is missing. */
+/** For each fault that needs an external tool or privilege: why it cannot run on this machine, or false if it can. */
 const missingTools: Partial<Record<FaultKind, string | false>> = {
   "failed-sync": cannotInjectSyncFaults,
   "hung-disk": cannotInjectSyncFaults,
@@ -66,12 +66,12 @@ function gapsAfter(faults: readonly Injected[], answered: readonly number[]): Ga
   };
 }
 
-/** A random seed, for runs without one. */
+/** Draws a random seed, for a run without `--seed`. */
 export function newSeed(): number {
   return randomInt(2 ** 32);
 }
 
-/** Move each replica to a disk of its own, in memory, that can be filled. Restarts the market. */
+/** Moves each replica to its own in-memory disk, which the `full-disk` fault can fill. This restarts the market. */
 async function separateDisks(market: Market, disks: Map<string, ResizableDisk>): Promise<void> {
   const replicas = await market.processes("order");
   await market.stop();
@@ -83,7 +83,9 @@ async function separateDisks(market: Market, disks: Map<string, ResizableDisk>):
   await market.up();
 }
 
-/** Replace the link to a replica's own disk by a copy of its files. */
+/**
+ * Replaces the symbolic link to a replica's in-memory disk by a copy of its files, so that they survive the unmount.
+ */
 function copyFromOwnDisk(directory: string): void {
   const copy = `${directory}.moved`;
   cpSync(readlinkSync(directory), copy, { recursive: true });
@@ -91,7 +93,7 @@ function copyFromOwnDisk(directory: string): void {
   renameSync(copy, directory);
 }
 
-/** How many clients of each kind there are at each front-end. */
+/** Divides the clients into writers, readers and cross readers, and returns the number of each per front-end. */
 function clientsOf({ clients, frontends }: TortureOptions) {
   const each = Math.max(1, Math.round(clients / frontends));
   const crossReaders = Math.max(1, Math.round(each / 6));
@@ -99,7 +101,7 @@ function clientsOf({ clients, frontends }: TortureOptions) {
   return { crossReaders, readers, writers: Math.max(1, each - crossReaders - readers) };
 }
 
-/** What happened, for the report. */
+/** Computes the report's statistics from the injected faults and the recorded run. */
 function figuresOf(
   { rounds, injected, skipped }: Nemesis,
   { seconds, recorder, load, directReads, judged, undecided, events }: RecordedRun,
@@ -132,8 +134,9 @@ function figuresOf(
 }
 
 /**
- * Run on a market of its own. Resolves to the report; the data directory and the history are kept if there are
- * anomalies. Rejects if no fault is possible here, or if the market does not start.
+ * Runs the torture test on a temporary market, and resolves to its report. The data directory and the history are kept
+ * if there are anomalies. Rejects if none of the requested faults can be injected on this machine, or if the market
+ * does not start.
  */
 export async function torture(
   options: TortureOptions,
@@ -153,7 +156,8 @@ export async function torture(
   const directory = mkdtempSync(join(tmpdir(), "bazaar-torture-"));
   const disks = new Map<string, ResizableDisk>();
   let market: Market | undefined;
-  // Once load has begun, keep everything unless the report is free of anomalies.
+  // Whether to keep the market's files for debugging. It is set when the load begins, and cleared if the report has no
+  // anomalies.
   let keep = false;
   try {
     const clock = kinds.includes("clock-jump") ? new WallClock(join(directory, "clock")) : undefined;

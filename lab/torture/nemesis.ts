@@ -1,7 +1,7 @@
 /**
- * Jepsen's nemesis: injects rounds of faults until the time is over, and checks between rounds that the market
- * recovers. A market that does not become healthy again, or does not answer orders, once no fault is active is an
- * anomaly like a wrong answer.
+ * The *nemesis*, in Jepsen's sense: it injects rounds of faults until the time is up, and checks between rounds that
+ * the market recovers. If the market does not become healthy or answer orders once no fault is active, that counts as
+ * an anomaly, just as a wrong answer does.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../harness/market.ts";
@@ -23,7 +23,7 @@ export class Nemesis {
   rounds = 0;
   readonly injected: Injected[] = [];
   readonly skipped: SkippedFault[] = [];
-  /** The reasons why the run ended early, if it did. */
+  /** Describes the market's failure to recover, if that ended the run early; otherwise empty. */
   readonly anomalies: string[] = [];
   readonly #options: NemesisOptions;
   readonly #print: (line: string) => void;
@@ -33,7 +33,9 @@ export class Nemesis {
     this.#print = print;
   }
 
-  /** `signal` ends the run after the current round. */
+  /**
+   * Injects rounds of faults until the configured time is up. Aborting `signal` ends the run after the current round.
+   */
   async run(market: Market, { load, injector }: RunContext, signal: AbortSignal): Promise<void> {
     const { seed, kinds, seconds } = this.#options;
     const began = performance.now();
@@ -52,7 +54,7 @@ export class Nemesis {
     for (const round of schedule(seed, kinds, this.#options)) {
       if (performance.now() - began > seconds * 1_000 || signal.aborted) break;
       this.rounds++;
-      // Wait for all, even if one fails, so that every fault is undone.
+      // Wait for all of the round's faults even if one throws, so that each of them is undone.
       const ended = await Promise.allSettled(round.faults.map(strike));
       const failed = ended.find((end) => end.status === "rejected");
       if (failed !== undefined) throw failed.reason;

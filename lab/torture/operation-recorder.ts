@@ -1,6 +1,6 @@
 /**
- * Sends requests to front-ends and records each operation with its start and end as a history (lab/check/history.ts).
- * A change without an answer is retried at the next front-end under the same key.
+ * Sends requests to front-ends, and records each operation with its start and end time in a history
+ * (lab/check/history.ts). A write that gets no answer is retried at the next front-end with the same idempotency key.
  */
 import { randomBytes } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
@@ -21,12 +21,15 @@ import { present } from "../../src/lib/assert.ts";
 import { type RecordedOperation, Recorder } from "../shopper/recorder.ts";
 import type { PipelinedAnswer } from "./pipelined-reader.ts";
 
-/** After this time without an answer a change is retried at the next front-end. */
+/**
+ * Timeouts for a write at one front-end. When the deadline passes without an answer, the write is retried at the next
+ * front-end.
+ */
 const changeTimes = { attemptTimeoutMs: 1_000, deadlineMs: 1_500 } as const;
 const giveUpAfterMs = 60_000;
 /**
- * Reads are not retried elsewhere: the interesting ones are those that a paused front-end finds when it resumes. The
- * deadline is longer than any fault, and faults follow each other closely.
+ * Timeouts for reads. A read is never retried at another front-end, because the interesting reads are those that a
+ * paused front-end finds when it resumes. The deadline is long enough to outlast several faults in a row.
  */
 const readTimes = { attemptTimeoutMs: 5_000, deadlineMs: 60_000 } as const;
 const errorsShownMax = 20;
@@ -41,12 +44,12 @@ export interface OperationRecorderOptions {
   readonly nextNumber: number;
 }
 
-/** A front-end, with one client for changes and one for reads. */
+/** One front-end, with separate HTTP clients for writes and for reads. */
 export class Endpoint {
   readonly changes: BazaarClient;
   readonly reads: BazaarClient;
   readonly port: number;
-  /** Answered reads, by the reply's `X-Cache`. */
+  /** The number of answered reads for each value of the reply's `X-Cache` header. */
   readonly caches = new Map<string, number>();
   readonly #resource: string;
 
@@ -79,7 +82,7 @@ export interface OrderRequest {
 
 export interface PlacedOrder {
   readonly number: number;
-  /** The order's fields, as a history has them. */
+  /** The order's side, items and quantities, in the format of a recorded history. */
   readonly facts: OrderFacts;
 }
 
@@ -94,7 +97,7 @@ function orderFacts(side: Side, lines: NonNullable<RecordedOperation["lines"]>):
   return more.length === 0 ? { side, item: only?.item, quantity: only?.quantity } : { side, lines };
 }
 
-/** The fields of an answered order, with the price of a single line in `value`. */
+/** Converts an order from an answer into history fields. For a single-line order, the price goes into `value`. */
 function answeredOrderFields({ side, lines }: Order): OrderFacts & Pick<RecordedOperation, "value"> {
   const told = lines.map(({ name, quantity, priceMinor }) => ({ item: name, quantity, priceMinor }));
   const value = told.length === 1 ? { value: { priceMinor: told[0]?.priceMinor } } : {};
@@ -102,8 +105,8 @@ function answeredOrderFields({ side, lines }: Order): OrderFacts & Pick<Recorded
 }
 
 /**
- * The fields of a refusal. For an order with several items the reply does not name the item, so the history omits the
- * reason.
+ * Converts a refusal into history fields. If the order has several items, the reason is omitted, because the reply does
+ * not say which item caused it.
  */
 function refusalOf({ reason, available }: Refused, { lines = [] }: OrderFacts): Partial<RecordedOperation> {
   const items = new Set(lines.map(({ item }) => item));
@@ -120,21 +123,21 @@ export class OperationRecorder {
   /** The front-ends. This list is never empty. */
   readonly endpoints: readonly Endpoint[];
   readonly #recorder: Recorder;
-  /** When changes were answered, refusals included; nanoseconds. */
+  /** The time in nanoseconds at which each write was answered, including refused ones. */
   readonly answered: number[] = [];
   readonly placed: number[] = [];
   readonly errors: string[] = [];
   errorsTotal = 0;
   refused = 0;
   cancelled = 0;
-  /** Answered reads. */
+  /** The number of answered reads of each kind. */
   readonly counts: Record<ReadKind, number> = { read: 0, list: 0, query: 0 };
-  /** Changes that were retried at the next front-end. */
+  /** How often a write was retried at the next front-end. */
   resent = 0;
   replayed = 0;
-  /** The lowest order number that is recorded. */
+  /** The number of the first order placed during this recording. */
   readonly firstNumber: number;
-  /** The lowest number that no acknowledged order has had. */
+  /** One more than the highest order number acknowledged so far. */
   nextNumber: number;
   #ended = false;
 
@@ -159,7 +162,10 @@ export class OperationRecorder {
     }
   }
 
-  /** Returns the item's position and quantity; `undefined` (an error) if there is no answer. */
+  /**
+   * Looks up an item, records the read, and returns its log position and quantity. If there is no answer, it counts an
+   * error and returns `undefined`.
+   */
   async item(
     client: number,
     endpoint: Endpoint,
@@ -176,7 +182,7 @@ export class OperationRecorder {
     return { position: result.facts.position ?? 0, quantity: result.item.quantity };
   }
 
-  /** The first page of a topic, or of all items. */
+  /** Lists the first page of a topic's items, or of all items, and records the result. */
   async list(client: number, endpoint: Endpoint, topic: string | undefined): Promise<void> {
     await this.#read(
       { client, op: "list" },
@@ -186,7 +192,7 @@ export class OperationRecorder {
     );
   }
 
-  /** Whether the order was found. */
+  /** Queries an order by its number, records the result, and returns whether the order was found. */
   async query(client: number, endpoint: Endpoint, number: number): Promise<boolean> {
     const result = await this.#read(
       { client, op: "query", number },
@@ -200,7 +206,9 @@ export class OperationRecorder {
     return result?.kind === "found";
   }
 
-  /** Send a read once and record its answer. Returns `undefined` (an error) if there is none. */
+  /**
+   * Sends a read to one front-end and records its answer. If there is none, it counts an error and returns `undefined`.
+   */
   async #read<Result extends { readonly facts: ReplyFacts }>(
     what: Pick<RecordedOperation, "client" | "item" | "number"> & { readonly op: ReadKind },
     endpoint: Endpoint,
@@ -221,7 +229,10 @@ export class OperationRecorder {
     return answer;
   }
 
-  /** The answer to a pipelined read. A 503 is no error: the front-end could not answer in time, and says so. */
+  /**
+   * Records the answer to a pipelined read. A 503 is ignored, because it honestly says that the front-end could not
+   * answer in time.
+   */
   pipelined(client: number, endpoint: Endpoint, answer: PipelinedAnswer): Promise<void> | undefined {
     const { start, end, status, position, cache, body } = answer;
     if (status === 503) return undefined;
@@ -235,7 +246,10 @@ export class OperationRecorder {
     return this.#recorder.add({ ...at, op, item: item.name, value: stateOf(item) });
   }
 
-  /** Place an order, first at this front-end. Returns `undefined` if it was refused, or (an error) not answered. */
+  /**
+   * Places an order, trying `endpoint` first, and records it. Returns `undefined` if it was refused or never answered;
+   * only the second counts as an error.
+   */
   async order(client: number, endpoint: Endpoint, request: OrderRequest): Promise<PlacedOrder | undefined> {
     const { lines, type } = request;
     const asked = orderFacts(
@@ -255,14 +269,17 @@ export class OperationRecorder {
     return { number, facts };
   }
 
-  /** Cancel an order; the market may refuse that. */
+  /** Cancels an order and records the result, which may be a refusal. */
   async cancel(client: number, endpoint: Endpoint, { number, facts }: PlacedOrder): Promise<void> {
     const what = { client, op: "cancel", number, ...facts } as const;
     const order = await this.#change(endpoint, what, (changes, key) => changes.cancelOrder(number, key));
     if (order !== undefined) this.cancelled++;
   }
 
-  /** Send a change under one key, first to this front-end, until it is answered. Returns the order from the answer. */
+  /**
+   * Sends a write to `endpoint`, and then to each next front-end with the same idempotency key, until it is answered.
+   * Returns the order from the answer, or `undefined` after a refusal or an error.
+   */
   async #change(
     endpoint: Endpoint,
     what: Omit<RecordedOperation, "start" | "end" | "status">,
@@ -301,7 +318,9 @@ export class OperationRecorder {
     }
   }
 
-  /** The next front-end; the same one if there is only one. */
+  /**
+   * Returns the front-end after `endpoint` in round-robin sequence, which is `endpoint` itself if there is only one.
+   */
   other(endpoint: Endpoint): Endpoint {
     const next = (this.endpoints.indexOf(endpoint) + 1) % this.endpoints.length;
     return present(this.endpoints[next], "a front-end");
@@ -318,7 +337,7 @@ export class OperationRecorder {
     if (this.errors.length < errorsShownMax) this.errors.push(message);
   }
 
-  /** Complete the file. Closes all connections; requests without an answer are recorded as such. */
+  /** Ends the recording: closes all connections, records unanswered writes as such, and closes the history file. */
   async end(): Promise<void> {
     this.#ended = true;
     for (const endpoint of this.endpoints) endpoint.close();

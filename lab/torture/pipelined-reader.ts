@@ -1,10 +1,11 @@
 /**
- * Sends reads without waiting for answers, on one connection (HTTP/1.1 pipelining).
+ * Sends reads on one connection without waiting for their answers (HTTP/1.1 pipelining), to catch stale reads from a
+ * front-end that was paused.
  *
- * A process that was paused handles its connections in the order in which data arrived on them. On ordinary
- * connections, requests that began after a change are therefore handled after the message about that change, and test
+ * A process that resumes handles its connections in the sequence in which data arrived on them. On ordinary
+ * connections, a read sent after a change is therefore handled after the leader's message about that change, and tests
  * little. Here the first unanswered request puts the connection near the front, and all later requests are read
- * together with it: before newer messages from the leader.
+ * together with it, before the newer messages from the leader.
  */
 import { connect, type Socket } from "node:net";
 import { monotonicNs } from "../../src/client/clock.ts";
@@ -48,7 +49,7 @@ export class PipelinedReader {
     this.#timer = setInterval(() => this.#ask(), everyMs);
   }
 
-  /** Unanswered reads are dropped, because a read has no effect. */
+  /** Stops reading and closes the connection. Unanswered reads need not be recorded, because a read has no effect. */
   close(): void {
     this.#stopped = true;
     clearInterval(this.#timer);
@@ -67,7 +68,7 @@ export class PipelinedReader {
       end = monotonicNs();
       split(text);
     });
-    // The front-end was killed; reconnect.
+    // Errors are expected when the front-end is killed. The `close` handler below reconnects.
     socket.on("error", () => undefined);
     socket.on("close", () => {
       if (!this.#stopped) this.#reconnect = setTimeout(() => this.#connect(), reconnectMs);

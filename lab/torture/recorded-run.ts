@@ -1,6 +1,7 @@
 /**
- * Runs load against a market while something breaks it, from the first order to a final query of every order, and
- * checks everything that clients saw. `torture` and the proofs (test/proof) differ only in what they break.
+ * Runs load against a market while a callback injects faults, queries every order once more at the end, and checks all
+ * answers that the clients got. `bazaar torture` and the tests in test/proof share this, and differ only in their
+ * faults.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicNs } from "../../src/client/clock.ts";
@@ -25,7 +26,7 @@ export interface RecordedRunOptions extends LoadOptions {
   readonly verify?: VerifyOptions;
   /** Where clients send their requests: at least one address. */
   readonly urls: readonly string[];
-  /** Clients that ask the replicas themselves; default: none. */
+  /** Settings for readers that bypass the front-ends and ask the replicas directly. By default there are none. */
   readonly directReaders?: Pick<DirectReaderOptions, "items" | "readersPerReplica" | "askEveryMs">;
   readonly tools?: FaultTools;
   readonly print?: (line: string) => void;
@@ -44,17 +45,23 @@ export interface RecordedRun {
   /** The time from the first order until the last fault was over. */
   readonly seconds: number;
   readonly directReads: number;
-  /** Operations in the history, and those without an answer. */
+  /** The number of operations in the checked history, and of orders in it with unknown outcome. */
   readonly judged: { readonly operations: number; readonly unknown: number };
-  /** Items whose search was given up: only their positions were checked. */
+  /**
+   * Items for which the linearizability search reached its limit, so that only the position-based checker verified
+   * them.
+   */
   readonly undecided: readonly string[];
   /** Events of the market's processes. */
   readonly events: readonly TimelineEvent[];
-  /** Descriptions of broken promises. */
+  /** A description of each violation that the run found. */
   readonly anomalies: readonly string[];
 }
 
-/** Never rejects once load has begun: whatever fails then is an anomaly. */
+/**
+ * Runs recorded load on `market` while `breakMarket` injects faults, and then checks the history and the replicas. A
+ * failure during the load is returned as an anomaly, not thrown.
+ */
 export async function runRecorded(
   market: Market,
   options: RecordedRunOptions,
@@ -79,7 +86,7 @@ export async function runRecorded(
     new DirectReaders({ cluster: market.cluster, ports, ...directReaders }, (read) => {
       directReads++;
       if (read.value === undefined) anomalies.push(`P4 a replica does not know ${read.item}`);
-      // A failed recording is reported by `end`.
+      // Ignore the error here: if the history cannot be written, `recorder.end` reports that.
       recorder.add(read)?.catch(() => undefined);
     });
   const injector = new FaultInjector(market, tools);
@@ -96,7 +103,7 @@ export async function runRecorded(
       print("no fault is active any more; querying every acknowledged order once more");
       if (!(await stopInTime(load, recorder))) anomalies.push("P6 not every order could be queried in time");
     } else {
-      // Clients would wait for a market that does not answer: check what they have seen so far.
+      // The market does not answer, so do not wait for the clients. Check what they have seen so far.
       anomalies.push(`P6 ${why}, with no fault active`);
       load.abandon();
     }
@@ -125,7 +132,10 @@ export async function runRecorded(
   return { recorder, load, seconds, directReads, judged, undecided, events, anomalies };
 }
 
-/** Wait until the market is healthy. Resolves to `undefined`, or to a description of what is not. */
+/**
+ * Waits for the market to become healthy. Resolves to `undefined` if it does in time, and otherwise to a description of
+ * its processes' states.
+ */
 export async function whyUnhealthy(market: Market): Promise<string | undefined> {
   return await market.untilHealthy(healthyWithinMs).then(
     () => undefined,

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 import { countEvents, warningsIn } from "./report.ts";
 
-test("events are counted, and equal warnings are reported once", () => {
+test("the torture report counts elections and resent orders from the events, and lists a repeated warning only once", () => {
   const warning = { kind: "warning", message: "no majority answers" } as const;
   const changed = { kind: "state-changed", term: 1, leader: 1 } as const;
   const events: readonly TimelineEvent[] = (

@@ -20,15 +20,18 @@ export interface TortureReport {
   readonly rounds: number;
   /** How often each kind of fault was injected; 0 for requested kinds that found no target. */
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
-  /** Faults that had no target when they were due, by kind. */
+  /** How many faults of each kind were skipped, because no suitable process was available at their time. */
   readonly passedOver: Readonly<Partial<Record<FaultKind, number>>>;
-  /** Requested faults that are impossible here, with the reason. */
+  /** The requested faults that cannot be injected on this machine or market, with the reason. */
   readonly notRun: readonly { readonly kind: FaultKind; readonly why: string }[];
-  /** Counted events of the market's processes, by label. */
+  /**
+   * How often each notable event occurred, such as an election or a snapshot transfer, keyed by its label in the
+   * report.
+   */
   readonly happened: Readonly<Record<string, number>>;
   readonly operations: {
     readonly judged: number;
-    /** Items with too many operations to search; their positions are checked nevertheless. */
+    /** Items for which the linearizability search reached its limit. The position-based checker still verified them. */
     readonly undecidedItems: readonly string[];
     readonly ordersPlaced: number;
     readonly ordersRefused: number;
@@ -41,11 +44,11 @@ export interface TortureReport {
     readonly deliveries: number;
     readonly ordersResent: number;
   };
-  /** The gaps in service after each fault that affected the leader. */
+  /** The distribution of the longest pause in answered orders after each fault that hit the leader. */
   readonly leaderGaps: Gaps;
   readonly longestGapMs: number;
   readonly warnings: readonly string[];
-  /** Descriptions of broken promises. */
+  /** A description of each violation that the run found. */
   readonly anomalies: readonly string[];
   /** Path of the history, if it was kept. */
   readonly history?: string;
@@ -103,7 +106,7 @@ export function formatTorture(report: TortureReport): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** The exit code: 3 if a promise was broken. */
+/** The exit code of `bazaar torture`: 3 if the run found an anomaly, otherwise 0. */
 export function tortureExitCode({ anomalies }: TortureReport): 0 | 3 {
   return anomalies.length === 0 ? 0 : 3;
 }
@@ -120,7 +123,10 @@ const eventLabels: Partial<Record<TimelineEvent["event"]["kind"], string>> = {
   "lease-lapsed": "leases lapsed",
 };
 
-/** Counts events by the labels of the report, because faults without any effect prove nothing. */
+/**
+ * Counts notable events, such as elections and recoveries, by their label. The report shows them as evidence that the
+ * faults had an effect.
+ */
 export function countEvents(events: readonly TimelineEvent[]): Record<string, number> {
   const counts = Object.fromEntries(
     [electedLabel, ...Object.values(eventLabels), resentLabel].map((label) => [label, 0]),

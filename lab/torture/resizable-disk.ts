@@ -15,7 +15,7 @@ function mountArguments(path: string, kibibytes: number): string[] {
   return ["-t", "tmpfs", "-o", `size=${kibibytes}k`, "bazaar-disk", path];
 }
 
-/** False if a tmpfs can be mounted, otherwise the reason. */
+/** Why this process cannot mount a tmpfs, or false if it can. */
 export const cannotMount: string | false =
   process.platform === "linux" && process.getuid?.() === 0
     ? false
@@ -39,7 +39,8 @@ export class ResizableDisk {
 
   /** Shrink the file system until about this many bytes are free. */
   fill(leave: number): void {
-    // Concurrent writes can make the new size too small, which `mount` refuses. Then try again with a reserve.
+    // A concurrent write can make the used space exceed the new size, which `mount` refuses. In that case, retry with a
+    // growing margin.
     for (let tries = 1; ; tries++) {
       const { blocks, bfree, bsize } = statfsSync(this.path);
       const used = (blocks - bfree) * bsize;
@@ -53,7 +54,7 @@ export class ResizableDisk {
     }
   }
 
-  /** Restore the original size. */
+  /** Undoes `fill` by restoring the file system's original size. */
   free(): void {
     this.#resize(this.#kibibytes);
   }

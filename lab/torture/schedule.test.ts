@@ -19,12 +19,12 @@ const shapes = fc.record({
   catalogs: fc.integer({ min: 0, max: 3 }),
 });
 
-test("the same seed draws the same faults, and another seed others", () => {
+test("the same seed produces the same fault schedule, and a different seed a different one", () => {
   assert.deepEqual(draw(7, 50), draw(7, 50));
   assert.notDeepEqual(draw(7, 50), draw(8, 50));
 });
 
-test("the faults of a round affect different things and damage at most a minority of the disks", () => {
+test("faults in one round never hit the same role or resource, and damage at most a minority of the replicas' disks", () => {
   fc.assert(
     fc.property(fc.nat(), shapes, (seed, given) => {
       for (const { faults } of draw(seed, 40, given)) {
@@ -37,7 +37,7 @@ test("the faults of a round affect different things and damage at most a minorit
   );
 });
 
-test("a round that damages a disk waits until all replicas are healthy, and some other rounds do not", () => {
+test("after a round that damages a disk the schedule always waits for recovery, but after other rounds not always", () => {
   const rounds = draw(1, 500);
   const damaging = rounds.filter(({ faults }) => faults.some(({ kind }) => damagesDisk(kind)));
   assert.ok(damaging.length > 0);
@@ -45,7 +45,7 @@ test("a round that damages a disk waits until all replicas are healthy, and some
   assert.ok(rounds.some(({ waitsForRecovery }) => !waitsForRecovery));
 });
 
-test("every fault ends within seconds, and a round's faults are sorted by start time", () => {
+test("scheduled faults start and last within their configured bounds, and are sorted by start time within a round", () => {
   for (const { faults, restMs } of draw(2, 500)) {
     assert.ok(restMs <= 600);
     assert.deepEqual(
@@ -60,7 +60,7 @@ test("every fault ends within seconds, and a round's faults are sorted by start 
   }
 });
 
-test("every kind of fault occurs once before any kind occurs a third time, and faults occur both alone and combined", () => {
+test("the schedule uses every kind of fault before any kind occurs a third time, and has both single and overlapping faults", () => {
   const rounds = draw(3, 60);
   const counts = new Map<string, number>();
   for (const { kind } of rounds.flatMap(({ faults }) => faults)) {
@@ -84,7 +84,7 @@ test("faults never target processes that the market does not have", () => {
   assert.ok(!hasTarget("lost-disk", { orders: 1, frontends: 1, catalogs: 0 }));
 });
 
-test("faults are selected by name or by name prefix", () => {
+test("--faults accepts fault names and name prefixes, and reports an unknown name", () => {
   assert.deepEqual(chooseFaults("all"), { kinds: allFaultKinds });
   assert.deepEqual(chooseFaults("lost-disk, kill-leader"), { kinds: ["kill-leader", "lost-disk"] });
   assert.deepEqual(chooseFaults("pause"), {

@@ -1,15 +1,15 @@
 /**
- * Draws from a seed which faults happen when. Pure: the same seed, kinds and shape always give the same rounds. Their
- * effects differ between runs, because processes, disks and networks are real.
+ * Draws a torture run's fault schedule from a seed. The same seed, fault kinds and cluster shape always give the same
+ * rounds. Their effects still differ between runs, because processes, disks and networks are real.
  *
- * A round is one fault, or two or three that overlap, followed by time to recover. Kinds are drawn without
- * replacement from a shuffled list, so that a short run covers all of them.
+ * A round is one fault, or two or three that overlap, followed by time to recover. Kinds are drawn without replacement
+ * from a shuffled list, so that a short run covers all of them.
  *
  * Every round guarantees:
  *
- * - its faults affect different things (fault-kinds.ts);
- * - it damages the disks of at most a minority of the replicas, and the next round waits until all replicas are
- *   healthy: more than that is not promised to be survived;
+ * - its faults affect different roles or resources (fault-kinds.ts);
+ * - it damages the disks of at most a minority of the replicas, and after such damage the next round waits until all
+ *   replicas are healthy. Bazaar does not promise to survive more;
  * - every fault ends, and all processes are started again.
  */
 import { assert, present } from "../../src/lib/assert.ts";
@@ -30,7 +30,10 @@ export interface PlannedFault {
   readonly afterMs: number;
   /** The fault's duration, or 0 if the fault ends by itself. */
   readonly lastsMs: number;
-  /** Seeds what is drawn when the fault begins: which follower, which bit. */
+  /**
+   * The seed for the random choices made when the fault is injected, such as which follower to hit or which bit to
+   * flip.
+   */
   readonly seed: number;
 }
 
@@ -46,10 +49,14 @@ export interface Round {
 const faultsPerRoundMax = 3;
 const restMsMax = 600;
 /**
- * Delay of further faults, so that they meet the consequences of the first one: its start, an election, the recovery.
+ * Upper bounds for the delay of a round's second and third fault. They are chosen so that these faults coincide with
+ * the first one's start, with the election that it causes, or with the recovery.
  */
 const offsetsMs = [0, 40, 400, 1_500] as const;
-/** Share of rounds without disk damage after which the next round does not wait for recovery. */
+/**
+ * The probability that a round without disk damage is followed by the next one without waiting for the market to
+ * recover.
+ */
 const skipRecoveryShare = 0.3;
 const seedMax = 2 ** 48;
 
@@ -58,7 +65,10 @@ export function minorityOf(orders: number): number {
   return Math.floor((orders - 1) / 2);
 }
 
-/** Whether a market of this shape has this target. A single replica is struck only together with everything else. */
+/**
+ * Whether a market with these process counts has the processes that `target` needs. If there is only one replica, only
+ * the target "all" may hit it.
+ */
 function targetExists(target: Target, { orders, catalogs }: ClusterShape): boolean {
   const roles = rolesOf(target);
   const isMissing =
@@ -91,7 +101,7 @@ function shuffled<T>(random: Random, values: readonly T[]): T[] {
     .map(({ value }) => value);
 }
 
-/** Draws the target, the duration and the seed of a fault that the market has a target for. */
+/** Draws the target, duration and seed of one fault. `hasTarget` must be true for `kind` and `shape`. */
 export function drawFault(
   random: Random,
   kind: FaultKind,
@@ -107,7 +117,7 @@ export function drawFault(
   return { kind, target, afterMs, lastsMs, seed: integerBetween(random, 0, seedMax) };
 }
 
-/** An endless sequence of rounds. Every kind must have a target. */
+/** Generates an endless sequence of fault rounds. `hasTarget` must be true for every one of `kinds`. */
 export function* schedule(
   seed: number,
   kinds: readonly FaultKind[],
@@ -127,7 +137,7 @@ export function* schedule(
   for (;;) {
     const wanted = pick(random, [1, 2, 2, faultsPerRoundMax]);
     const faults = [drawFault(random, deal(), 0, shape)];
-    // A kind that cannot overlap goes back to the list and begins a later round. The number of attempts is limited.
+    // A fault kind that conflicts with this round's faults goes back into the deck, to begin a later round.
     const aside: FaultKind[] = [];
     for (let tries = 0; faults.length < wanted && tries < kinds.length; tries++) {
       const kind = deal();

@@ -4,12 +4,12 @@ import { once } from "node:events";
 import { hasExited, outputOf } from "../harness/processes.ts";
 import { eventually } from "../harness/wait.ts";
 
-/** False if faults can be injected, otherwise the reason. */
+/** Why fsync faults cannot be injected on this machine, or false if they can. */
 export const cannotInjectSyncFaults: string | false =
   spawnSync("strace", ["--version"]).status === 0 ? false : "needs strace: apt-get install strace";
 
 const syncs = "fsync,fdatasync";
-/** A replica's log is written with `O_DSYNC`: each write to it is a sync as well. */
+/** The system calls that sync a replica's log. They include writes, because the log is opened with `O_DSYNC`. */
 const syncsAndWrites = `${syncs},pwrite64`;
 const attachedWithinMs = 15_000;
 const detachedWithinMs = 2_000;
@@ -22,14 +22,14 @@ export class SyncFaults {
     this.#tracer = tracer;
   }
 
-  /** The next fsync of one of these files by this process fails with EIO. */
+  /** Makes the next fsync that process `pid` calls on one of `paths` fail with EIO. */
   static fail(pid: number, paths: readonly string[]): Promise<SyncFaults> {
     const traced = paths.flatMap((path) => ["-P", path]);
     const calls = paths.every((path) => path.endsWith(".wal")) ? syncsAndWrites : syncs;
     return SyncFaults.#attach(pid, calls, [...traced, "-e", `inject=${calls}:error=EIO:when=1`]);
   }
 
-  /** Every fsync and every write to a file of this process is delayed by this time. */
+  /** Delays every fsync and every file write of process `pid` by `ms`. */
   static hang(pid: number, ms: number): Promise<SyncFaults> {
     return SyncFaults.#attach(pid, syncsAndWrites, ["-e", `inject=${syncsAndWrites}:delay_enter=${ms}ms`]);
   }
@@ -53,11 +53,11 @@ export class SyncFaults {
     return faults;
   }
 
-  /** Detach from the process, which continues if it is still running. */
+  /** Ends the fault by detaching strace. The traced process continues normally, if it is still running. */
   async close(): Promise<void> {
     if (hasExited(this.#tracer)) return;
     const ended = once(this.#tracer, "exit");
-    // On SIGTERM strace detaches from what it traces. After SIGKILL the process might stay stopped.
+    // Try SIGTERM first, on which strace detaches cleanly. After SIGKILL, the traced process might stay stopped.
     this.#tracer.kill("SIGTERM");
     const timer = setTimeout(() => this.#tracer.kill("SIGKILL"), detachedWithinMs);
     await ended;

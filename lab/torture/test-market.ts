@@ -1,6 +1,7 @@
 /**
- * The market definition for consistency tests. It has more items than a front-end caches, in topics, so that lists
- * differ. Most items have ample stock; some have so little that they sell out repeatedly.
+ * The market definition for consistency tests. It has more items than a front-end caches, and divides them into topics,
+ * so that different searches list different items. Most items have ample stock; some have so little that they sell out
+ * repeatedly.
  */
 
 export const topics = ["north", "east", "south", "west"] as const;
@@ -25,7 +26,7 @@ export const testMarket = { name: "wares", resource: "wares", sides: ["buy", "se
 
 export const itemNames: readonly string[] = items.map(({ name }) => name);
 
-/** The first item of each topic: most reads and orders are for these. */
+/** The items that get most reads and orders in the generated load: the first of each topic. */
 export const hotItems = itemNames.slice(0, topics.length);
 
 export function topicOf(name: string): string {

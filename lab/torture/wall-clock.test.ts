@@ -9,7 +9,7 @@ import { cannotSetClock, WallClock } from "./wall-clock.ts";
 
 const hourSeconds = 3_600;
 
-/** What a new process reads from the wall clock, and how long a timer of 50 ms takes there. */
+/** Starts a process under the fake clock, and returns its `Date.now()` and the measured duration of a 50 ms timer. */
 async function ask(clock: WallClock): Promise<{ readonly wall: number; readonly took: number }> {
   const script =
     "const at = performance.now(); setTimeout(() => console.log(JSON.stringify({ wall: Date.now(), took: performance.now() - at })), 50);";
@@ -25,7 +25,7 @@ async function ask(clock: WallClock): Promise<{ readonly wall: number; readonly 
   return JSON.parse(said) as { wall: number; took: number };
 }
 
-test("a process sees the wall clock that is set, and its timers are not affected", {
+test("a child process sees the faked wall clock's offset, while its timers still run at normal speed", {
   skip: cannotSetClock,
 }, async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-clock-"));

@@ -7,19 +7,19 @@ import { integerBetween, type Random } from "../../src/lib/random.ts";
 
 const library = globSync("/usr/lib/*/faketime/libfaketimeMT.so.1").find((path) => existsSync(path));
 
-/** False if libfaketime is installed, otherwise the reason. */
+/** Why the wall clock cannot be faked on this machine, or false if libfaketime is installed. */
 export const cannotSetClock: string | false =
   library === undefined ? "needs libfaketime: apt-get install faketime" : false;
 
 const hourSeconds = 3_600;
 const yearSeconds = 365 * 24 * hourSeconds;
-/** Possible offsets: from what a time server corrects to what an empty battery causes. */
+/** The possible sizes of a clock jump: from a small NTP correction to the year that a dead clock battery can cause. */
 const offsetsSeconds = [1, 30, hourSeconds, 24 * hourSeconds, yearSeconds] as const;
 
 export class WallClock {
   readonly #file: string;
 
-  /** `file` is created and holds the offset. */
+  /** Creates `file`, from which libfaketime reads the clock's offset, with an offset of 0. */
   constructor(file: string) {
     this.#file = file;
     this.set(0);

@@ -1,9 +1,13 @@
 /**
- * Write gaps: how long no client got an answer to an order, refusals included. Times are in nanoseconds, ascending.
+ * Computes *write gaps*: periods in which no client got any answer to an order, not even a refusal. The input is the
+ * answers' times in nanoseconds, in ascending sequence.
  */
 import { present } from "../../src/lib/assert.ts";
 
-/** The longest time in milliseconds between two successive answers, of those whose second answer came in (from, to]. */
+/**
+ * The longest gap, in milliseconds, between two consecutive answer times. Only gaps that end in (from, to] are
+ * considered.
+ */
 export function longestGapMs(ends: readonly number[], from = -Infinity, to = Infinity): number {
   let longest = 0;
   for (let i = 1; i < ends.length; i++) {

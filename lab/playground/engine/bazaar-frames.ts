@@ -1,4 +1,7 @@
-/** Labels the frames that Bazaar's processes exchange, by reading them with the production codecs. */
+/**
+ * Gives each network message between Bazaar's processes a short label for the playground's animation, by decoding it
+ * with the production codecs.
+ */
 import { type Command, schema } from "../../../src/app/schema.ts";
 import { unreachable } from "../../../src/lib/assert.ts";
 import { ByteReader } from "../../../src/lib/bytes.ts";
@@ -29,9 +32,15 @@ const byKind = new Map<number, Description>([
 ]);
 
 export class BazaarFrames {
-  /** For each follower, the last entry with an order that it was sent and has not acknowledged. */
+  /**
+   * For each follower, the index of the last log entry with an order that it has been sent but has not yet
+   * acknowledged.
+   */
   readonly #unacknowledged = new Map<string, number>();
-  /** The correlation ids of the submissions that were orders. The others maintain the front-end's session. */
+  /**
+   * The correlation ids of the front-end's submissions that were orders, as opposed to commands that maintain its
+   * session.
+   */
   readonly #orders = new Set<number>();
 
   describe(frame: SentFrame): Description {
@@ -44,7 +53,8 @@ export class BazaarFrames {
         .some(({ correlationId }) => this.#orders.has(correlationId));
       return isOfOrder ? { label: "reply", topic: "order", role: "reply" } : routine("ok");
     }
-    // The frame does not contain the ids, and no label needs them.
+    // `readMessage` needs the sender's and receiver's ids, which the frame lacks. No label uses them, so any id will
+    // do.
     const id = replicaId(1);
     if (isRaft(kind)) return this.#describeRaft(readMessage(kind, body, { id, incarnation: 0 }, id), frame);
     if (kind === frames.invalidation.kind || kind === frames.coveredInvalidation.kind) {
@@ -61,7 +71,7 @@ export class BazaarFrames {
     const orders = [];
     for (const { correlationId, command: bytes } of submissions) {
       const command = schema.command.read(new ByteReader(bytes)) as Command;
-      // A restarted front-end uses the same ids again.
+      // Forget any earlier order with this correlation id: a restarted front-end reuses ids.
       this.#orders.delete(correlationId);
       if (command.kind !== "place") continue;
       this.#orders.add(correlationId);

@@ -19,7 +19,7 @@ import { allGroups } from "../../sim/machines/log-damage.ts";
 import type { EntryView } from "../protocol.ts";
 import { entriesMax } from "./implementation.ts";
 
-/** Only this many of the last writes are read. */
+/** Only this many of the most recent writes (groups of entries) are read from a log. */
 const groupsMax = 200;
 
 const commandsIn = ({ kind, payload }: Entry): readonly Command[] =>
@@ -36,7 +36,7 @@ export function ordersLabel(orders: ReturnType<typeof ordersIn>): string {
   return `${line.quantity} ${line.item.name}, id ${id.session}.${id.sequence}`;
 }
 
-/** Returns a function that gives the log's last entries. It decodes them only if the log has changed. */
+/** Returns a function that reads the last entries of the log on `disk`. It caches its result until the log changes. */
 export function logViewer(disk: SimDisk): () => readonly EntryView[] {
   let known = { key: "", views: [] as readonly EntryView[] };
   return () => {

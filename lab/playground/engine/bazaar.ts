@@ -1,4 +1,7 @@
-/** Bazaar in the playground: the production front-end, catalog and replicas, and what their events mean in plain words. */
+/**
+ * Runs Bazaar's production front-end, catalog and replicas in the playground, and turns their events into captions for
+ * learners.
+ */
 import { present } from "../../../src/lib/assert.ts";
 import { startCatalog } from "../../../src/processes/catalog/main.ts";
 import { startFrontend } from "../../../src/processes/frontend/main.ts";
@@ -19,7 +22,7 @@ import type { Implementation, Narrate, Processes, Statuses } from "./implementat
 import { addressOf, market, replicaNames, roleOf } from "./shop.ts";
 import type { Description, SentFrame } from "./traffic.ts";
 
-/** The disks are in memory, so their logs are compacted early. */
+/** Small log limits, so that the logs are compacted early: the simulated disks are held in memory. */
 const logSizes = { segmentBytes: 16 * 1024, keptLogBytes: 16 * 1024 } as const;
 const orders = replicaNames.map(addressOf);
 
@@ -107,7 +110,10 @@ export class Bazaar implements Implementation {
     if (cacheSentence !== undefined) this.#narrate(cacheSentence, "cache");
   }
 
-  /** A leader that was paused or cut off may not know of its successor, so the newest term decides. */
+  /**
+   * Returns the replica that claims leadership in the highest term. A leader that was paused or cut off may still claim
+   * it in an older one.
+   */
   leader(statuses: Statuses): ProcessName | undefined {
     const leaders = replicaNames
       .map((name) => ({ name, term: 0, ...statuses.get(name) }))

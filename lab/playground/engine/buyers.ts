@@ -1,4 +1,8 @@
-/** The clients of one system: the visitor and the crowd. They send each request once, and pass the answers to the checkers. */
+/**
+ * The playground's HTTP clients for one simulated system: the *visitor*, who is the person using the page, and the
+ * *crowd* of automatic buyers. They send each request once, without retries, and pass the answers to the history
+ * checkers.
+ */
 import { parseBody, parseItem, parseOrder, parseRefusal } from "../../../src/client/parse.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
 import { insufficientStock, type Operation } from "../../check/history.ts";
@@ -12,12 +16,15 @@ import { keepNewest } from "./newest.ts";
 import { requestText } from "./proof.ts";
 import { addressOf, market } from "./shop.ts";
 
-/** The timeout is longer than the time for which either system's front-end retries. */
+/** The buyers' request timeout. It is longer than the retry period of the front-end in both simulated systems. */
 const timeoutMs = 15_000;
-/** A buyer of the crowd rests for up to this long after each order. */
+/** An automatic buyer pauses for a random time up to this long after each order. */
 const restMsMax = 4_000;
 const shownMax = 8;
-/** A check reads the whole history. So the crowd's answers are checked only when their number has grown by this factor. */
+/**
+ * Each check reads the whole history, so the automatic buyers' answers trigger one only when the number of answers has
+ * grown by this factor.
+ */
 const growthBetweenChecks = 1.02;
 
 type Sender = RequestView["by"];
@@ -31,7 +38,7 @@ export interface BuyerRequest {
 
 export class Buyers {
   verdict: VerdictView = judge([]);
-  /** The visitor's unanswered requests, keyed by their HTTP requests. */
+  /** The unanswered requests of the person using the page, keyed by their HTTP request objects. */
   readonly pending = new Map<object, BuyerRequest>();
   readonly #http: HttpClient;
   readonly #narrate: Narrate;
@@ -39,7 +46,7 @@ export class Buyers {
   /** The requests that are passed to the checkers. After a violation, only the requests that prove it are kept. */
   readonly #history = new Set<BuyerRequest>();
   readonly #shown: Record<Sender, BuyerRequest[]> = { visitor: [], crowd: [] };
-  /** The numbers of the buyers whose loops are running. */
+  /** The indexes of the automatic buyers whose shopping loops are running. */
   readonly #shopping = new Set<number>();
   #crowdSize = 0;
   #lastId = 0;
@@ -63,7 +70,7 @@ export class Buyers {
   }
 
   async #shop(buyer: number): Promise<void> {
-    // With a generator of its own, a buyer rests equally long in both systems.
+    // Each buyer has its own seeded random generator, so that it pauses for the same times in both simulated systems.
     const random = seededRandom(buyer);
     this.#shopping.add(buyer);
     await this.#http.wait((random() * restMsMax) / 4);
@@ -82,7 +89,8 @@ export class Buyers {
 
   buy(item: ItemName, quantity: number, by: Sender = "visitor"): Promise<void> {
     const asked = { client: ++this.#lastId, op: "order", side: "buy", item, quantity } as const;
-    // The reference lets the playground find the order in the logs. Neither system uses it to detect a repetition.
+    // `reference` lets the playground find the order in the replicas' logs. Neither simulated system uses it to detect
+    // duplicates.
     const body = JSON.stringify({ name: item, quantity, reference: `${asked.client}` });
     const headers = { "content-type": "application/json" };
     return this.#send(by, asked, { method: "POST", url: "/orders", headers, body });
@@ -140,7 +148,10 @@ function viewOf({ by, operation, answer, trace = [] }: BuyerRequest): RequestVie
   return { id: client, by, text: requestText(operation), sentMs: start / 1e6, answer, trace };
 }
 
-/** With status 503, Bazaar promises that the order was not carried out. The checkers hold it to that. */
+/**
+ * Whether a request certainly had no effect: its connection was refused, or it got status 503. Such an order is removed
+ * from the history, so the checkers notice if it was carried out anyway.
+ */
 const hadNoEffect = (outcome: Outcome): boolean =>
   outcome.kind === "refused" || (outcome.kind === "reply" && outcome.status === 503);
 

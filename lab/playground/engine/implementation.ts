@@ -1,4 +1,7 @@
-/** The interface behind which Bazaar and the published protocol differ. system.ts does all that they share. */
+/**
+ * The interface that both systems in the playground implement: Bazaar, and the course assignment's published protocol.
+ * The code that they share is in system.ts.
+ */
 import type {
   ProcessEvent,
   ProcessHost,
@@ -9,19 +12,22 @@ import type { SimProcess } from "../../sim/world/process.ts";
 import type { CacheView, EntryView, ProcessName, StockView } from "../protocol.ts";
 import type { Description, SentFrame } from "./traffic.ts";
 
-/** Reports what has just happened, for a story's caption. Most stories leave out what concerns the cache. */
+/**
+ * Adds a sentence about what just happened to the caption of a guided story. Sentences with the topic "cache" are
+ * omitted by most stories.
+ */
 export type Narrate = (sentence: string, topic?: "cache") => void;
 
 export type Processes = Readonly<Record<ProcessName, SimProcess>>;
 
-/** What the running processes have reported last. */
+/** The latest status that each running process has reported. */
 export type Statuses = ReadonlyMap<ProcessName, ProcessStatus>;
 
-/** The number of entries that are shown of each log. */
+/** How many of the newest entries of each replica's log the playground shows. */
 export const entriesMax = 8;
 
 export interface Implementation {
-  /** The log's engine, named as in `ClusterStatus`. */
+  /** The name of the log implementation, such as "embedded", as it appears in `ClusterStatus`. */
   readonly engine: string;
   /** The ids of the requests that are known to have taken stock more than once. */
   readonly doubled?: ReadonlySet<number>;
@@ -31,7 +37,9 @@ export interface Implementation {
   exited?(name: ProcessName): void;
   /** Erases the disk of a replica that is down. */
   wipe(name: ProcessName): void;
-  /** Describes a frame. It is called once for each frame, when the frame is sent. */
+  /**
+   * Returns the label and topic with which the page draws a network message. Called once per message, when it is sent.
+   */
   describe(frame: SentFrame): Description;
   emitted?(name: ProcessName, event: ProcessEvent): void;
 

@@ -8,12 +8,16 @@ import { proofOf } from "./proof.ts";
 import { market } from "./shop.ts";
 
 const initialItems = market.items.map(({ name, quantity }) => ({ item: name, quantity, volume: 0 }));
-/** The search may visit this many configurations beyond one for each operation. More would stall the page. */
+/**
+ * The linearizability search may explore this many states in addition to one per operation. A longer search would
+ * freeze the page.
+ */
 const extraConfigurationsMax = 10_000;
 
 /**
- * The `client` of an operation is the id of its request. `doubled` never decides the verdict: it only tells which
- * order has caused a violation.
+ * Checks the buyers' operations, and returns a verdict for the page. Each operation's `client` field holds the id of
+ * its request. `doubled` has the ids of requests known to have taken stock twice; it only improves the explanation, and
+ * never decides the verdict.
  */
 export function judge(
   operations: readonly Operation[],

@@ -16,12 +16,12 @@ const record: RunRecord = {
 const linkOf = (changes: Partial<RunRecord> = {}): string =>
   encodeLink("0.5", { ...record, ...changes }) ?? "";
 
-test("a link encodes the complete run in URL-safe characters", () => {
+test("a playground link round-trips a run's seed, story and actions through a URL fragment", () => {
   assert.deepEqual(decodeLink("0.5", new URL(`file:///page#${linkOf()}`).hash.slice(1)), record);
   assert.equal(decodeLink("9.9", "story=leader-dies").story, "leader-dies");
 });
 
-test("a link that is cut short or altered at any place is refused", () => {
+test("a playground link that is truncated or altered at any character is refused as damaged", () => {
   const link = linkOf();
   for (let at = 0; at < link.length; at++) {
     const altered = `${link.slice(0, at)}${link[at] === "1" ? 2 : 1}${link.slice(at + 1)}`;
@@ -29,7 +29,7 @@ test("a link that is cut short or altered at any place is refused", () => {
   }
 });
 
-test("a link with impossible actions or times is refused even if its checksum is correct", () => {
+test("a playground link with impossible actions or times is refused even if its checksum is correct", () => {
   const only = (action: Action) => ({ actions: [{ atUs: 0, action }] });
   for (const changes of [
     only({ kind: "crowd", buyers: 1e6 }),
@@ -41,7 +41,7 @@ test("a link with impossible actions or times is refused even if its checksum is
     assert.throws(() => decodeLink("0.5", linkOf(changes)), /damaged/);
 });
 
-test("other versions, unknown stories and oversized links have their own messages", () => {
+test("a playground link from another version, with an unknown story, or of excessive length is refused with a specific message", () => {
   assert.throws(() => decodeLink("0.6", linkOf()), /made by version 0\.5/);
   for (const name of ["constructor", "<b>"])
     assert.throws(

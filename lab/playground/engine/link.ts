@@ -1,7 +1,8 @@
 /**
- * A run as a URL fragment: `v=VERSION&seed=1&do=0.buy.Lamp.1_25000.kill.leader&until=900000&sum=CHECKSUM`. Times are
- * microseconds since the start. The checksum detects a link that was cut short or altered. `story=NAME` alone opens a
- * story in any version. No message quotes a link, except for a well-formed version.
+ * Encodes a playground run as a URL fragment, so that it can be shared and replayed:
+ * `v=VERSION&seed=1&do=0.buy.Lamp.1_25000.kill.leader&until=900000&sum=CHECKSUM`. Times are microseconds since the
+ * start. The checksum detects a link that was cut short or altered. `story=NAME` alone opens a guided story in any
+ * version. Error messages never quote any part of a link, except a well-formed version.
  */
 import { crc32 } from "node:zlib";
 import {
@@ -15,12 +16,15 @@ import {
 } from "../protocol.ts";
 import { replicaNames } from "./shop.ts";
 
-/** A run keeps its orders and its history, so these limits bound its memory. */
+/**
+ * The maximum simulated duration and number of user actions of a playground run. A run keeps all its orders and its
+ * history, so these limits bound its memory.
+ */
 export const runLimits = { minutes: 60, actions: 2_000 } as const;
 export const runUsMax = runLimits.minutes * 60e6;
 const linkLengthMax = 8_000;
 
-/** The request cannot be carried out. The message is for the visitor. */
+/** Thrown when the playground cannot carry out a request of the page. Its message is shown to the user. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
 }
@@ -30,7 +34,7 @@ export interface TimedAction {
   readonly action: Action;
 }
 
-/** Everything that decides a run. */
+/** All inputs of a playground run, which suffice to replay it exactly. */
 export interface RunRecord {
   readonly seed: number;
   readonly story: StoryName | undefined;
@@ -62,7 +66,7 @@ const actionFields: Readonly<Record<Action["kind"], Readonly<Record<string, read
 const fieldsOf = (kind: string) =>
   Object.hasOwn(actionFields, kind) ? Object.entries(actionFields[kind as Action["kind"]]) : undefined;
 
-/** Throws a `Refusal` unless a link can contain the action. */
+/** Throws a `Refusal` if the action's kind or any of its values is not one that a link can encode. */
 export function checkAction(action: Action): void {
   const fields = fieldsOf(action.kind);
   if (fields === undefined) throw new Refusal("There is no such action.");
@@ -74,7 +78,7 @@ export function checkAction(action: Action): void {
 const withChecksum = (text: string): string =>
   `${text}&sum=${crc32(new TextEncoder().encode(text)).toString(36)}`;
 
-/** Returns `undefined` if the link would be too long. */
+/** Encodes a run as a URL fragment. Returns `undefined` if that would exceed `linkLengthMax`. */
 export function encodeLink(
   version: string,
   { seed, story, actions, untilUs }: RunRecord,
@@ -96,7 +100,7 @@ const damagedLinkError = (): Refusal =>
     "This link is damaged or incomplete, so its run cannot be replayed. Copy the whole link again.",
   );
 
-/** Throws a `Refusal` if this version cannot replay the link. */
+/** Parses a URL fragment into a run. Throws a `Refusal` if the link is damaged, or was made by another version. */
 export function decodeLink(version: string, link: string): RunRecord {
   if (link.length > linkLengthMax)
     throw new Refusal(

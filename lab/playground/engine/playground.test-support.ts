@@ -22,7 +22,7 @@ export function openPlayground(
     if (response.kind === "refused") throw new Error(response.message);
     return response.view;
   };
-  /** Carries out the action, and lets time pass. */
+  /** Performs a user action in the playground, then advances simulated time by `ms`. */
   const act = async (action: Action, ms = 0): Promise<View> => {
     await ask({ kind: "act", action });
     return await ask({ kind: "advance", ms });

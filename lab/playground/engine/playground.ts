@@ -1,6 +1,7 @@
 /**
- * Answers the page's requests. It needs the simulator's substitutions: the bundle has them built in, and Node gets them
- * from lab/sim/hooks.ts.
+ * The playground's engine: it handles the web page's requests to start, advance and change a simulated run. It works
+ * only with the simulator's stand-ins for network, disk and clock. The browser bundle has them built in, and Node loads
+ * them through lab/sim/hooks.ts.
  */
 import type { Request, Response } from "../protocol.ts";
 import { decodeLink, Refusal, type RunRecord } from "./link.ts";

@@ -1,4 +1,7 @@
-/** Explains a violation for learners, in the words of the playground's page. Its buyers only look up and buy. */
+/**
+ * Explains a checker violation in plain words for learners on the playground's page. It covers only look-ups and
+ * purchases, since the playground has no other operations.
+ */
 import { count } from "../../../src/protocol/process-events.ts";
 import { insufficientStock, type Operation, type Recording } from "../../check/history.ts";
 import type { Contradiction } from "../../check/linearizable.ts";
@@ -12,7 +15,8 @@ export const requestText = ({ op, item, quantity }: Operation): string =>
   op === "read" ? `Look up ${item}` : `Buy ${quantity} ${item}`;
 
 export function proofOf(history: Recording, { violation, deadEnd }: Contradiction): string {
-  // Without a dead end, the checker's message may refer to log positions, which the default legend shows.
+  // The violation was not found by the linearizability search, so its message may refer to log positions. Use the
+  // default legend, which shows them.
   if (deadEnd === undefined) return `${violation.message}\n\n${timeline(history, violation.operations)}`;
   return [
     ...reasoning(deadEnd),

@@ -1,4 +1,7 @@
-/** Labels the frames of the published protocol, and narrates them. Its processes report almost no events themselves. */
+/**
+ * Labels the network messages of the course assignment's published protocol (lab/course), and derives captions from
+ * them, because that protocol's processes emit almost no events.
+ */
 import { count } from "../../../src/protocol/process-events.ts";
 import { frames } from "../../course/link.ts";
 import type { OrderRequest, Reply, Request } from "../../course/messages.ts";
@@ -14,7 +17,10 @@ export class PublishedFrames {
   readonly doubled = new Set<number>();
   readonly #narrate: Narrate;
   readonly #requests: { readonly key: string; readonly request: Request }[] = [];
-  /** The references of the orders that the front-end has sent, and of those that have taken stock. */
+  /**
+   * The `reference` of each recent order that the front-end has sent, and of each for which the catalog has taken
+   * stock.
+   */
   readonly #sent: OrderRequest["reference"][] = [];
   readonly #taken: OrderRequest["reference"][] = [];
 
@@ -22,7 +28,10 @@ export class PublishedFrames {
     this.#narrate = narrate;
   }
 
-  /** Frames do not show every trade, because the catalog sends no reply to a leader that has died. */
+  /**
+   * Records that the catalog took stock for an order. The catalog reports this directly, because it sends no reply
+   * message if the leader has died.
+   */
   noteTrade({ reference }: OrderRequest): void {
     if (this.#taken.includes(reference)) this.doubled.add(Number(reference));
     else keepNewest(this.#taken, reference, rememberedMax);

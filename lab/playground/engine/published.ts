@@ -1,4 +1,7 @@
-/** The published protocol (lab/course) in the playground. */
+/**
+ * Runs the course assignment's published replication protocol (lab/course) in the playground, for comparison with
+ * Bazaar.
+ */
 import type { ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
 import { readLines } from "../../course/files.ts";
 import type { FrontEnd } from "../../course/frontend.ts";
@@ -17,7 +20,7 @@ const logFile = (name: ProcessName): string => `/${name}/orders.log`;
 export class PublishedProtocol implements Implementation {
   readonly engine = "course";
   readonly #frames: PublishedFrames;
-  /** The entries of each log, and the text from which they were read. */
+  /** A cache of each replica's parsed log entries, with the file text that they were parsed from. */
   readonly #logs = new Map<ProcessName, { readonly text: string; readonly entries: readonly EntryView[] }>();
   #cached: FrontEnd["cached"] = new Map();
 

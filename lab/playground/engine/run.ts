@@ -1,6 +1,6 @@
 /**
- * One run of both systems. The seed and the timed actions decide everything in it: neither the size of the steps in
- * which time passes, nor looking at it, has any effect.
+ * One playground run, which simulates Bazaar and the course protocol side by side. It is deterministic: only the seed
+ * and the timed actions affect it, not the step size in which time advances, nor calls of `view`.
  */
 import type { Action, SystemName, View } from "../protocol.ts";
 import { Bazaar } from "./bazaar.ts";
@@ -17,9 +17,15 @@ import { PublishedProtocol } from "./published.ts";
 import { StoryPlayer } from "./story-player.ts";
 import { networkConditions, System } from "./system.ts";
 
-/** The most time that one request lets pass, so that the worker stays responsive. */
+/**
+ * The most simulated time, in microseconds, that one request of the page may advance, so that the web worker stays
+ * responsive.
+ */
 const advanceUsMax = 1e6;
-/** Maximum unanswered requests of the visitor. The checker's search grows quickly with the number of concurrent requests. */
+/**
+ * The most unanswered requests that the user may have at once. The linearizability search grows quickly with the number
+ * of concurrent requests.
+ */
 const pendingMax = 12;
 
 export class Run {
@@ -30,7 +36,10 @@ export class Run {
   #nowUs = 0;
   #isReplaying = true;
 
-  /** The record of a new run has no actions. Only one run can be open at a time. */
+  /**
+   * Creates a run that replays `record`; for a fresh run, pass a record without actions. Only one run can be open at a
+   * time.
+   */
   constructor(record: RunRecord) {
     this.#record = record;
     this.#systems = {
@@ -120,7 +129,7 @@ export class Run {
 
   async advanceToMessage(skipsRoutine: boolean): Promise<void> {
     this.#checkTime();
-    // No message is both sent and delivered within this time.
+    // The minimum network latency. Advancing by at most this much cannot skip over a message's whole flight.
     const safeUs = networkConditions.fastMs * 1_000;
     for (let passedUs = 0; passedUs < advanceUsMax; passedUs += safeUs) {
       const waitsUs = this.#moving.flatMap(({ traffic, nowMs }) =>
@@ -136,7 +145,7 @@ export class Run {
     }
   }
 
-  /** Returns false if time has stopped, at the end of a story's step or of the replay. */
+  /** Advances simulated time to `endUs`. Returns false if it stopped because a story's step or the replay has ended. */
   async #advanceTo(endUs: number): Promise<boolean> {
     while (this.#nowUs < Math.min(endUs, runUsMax)) {
       const systems = this.#moving;

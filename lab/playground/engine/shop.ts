@@ -1,9 +1,9 @@
-/** What both systems have in common: their items and the addresses of their processes. */
+/** The items and process addresses that both of the playground's simulated systems use. */
 import type { ServiceAddress } from "../../../src/lib/net/address.ts";
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import { type ItemName, itemNames, type ProcessName, processNames } from "../protocol.ts";
 
-/** The crowd buys only rope, so that the visitor can follow the stock of the other items. */
+/** The automatic buyers buy only rope, so that the user can follow the stock of the other items undisturbed. */
 const initialStock: Readonly<Record<ItemName, number>> = { Lamp: 10, Rope: 5_000, Vase: 1 };
 
 export const market: MarketDefinition = {

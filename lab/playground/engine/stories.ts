@@ -1,6 +1,7 @@
 /**
- * The stories. One script drives both systems, and cannot tell them apart, so both get the same fault at the same step.
- * A script narrates only what it does or sees. The systems narrate their reactions, and the checkers give the verdicts.
+ * The playground's guided stories, each of which demonstrates one fault. The same script drives Bazaar and the course
+ * protocol, and cannot tell them apart, so both get the same fault at the same step. A script narrates only what it
+ * does or sees. The systems narrate their own reactions, and the history checkers give the verdicts.
  */
 import { present } from "../../../src/lib/assert.ts";
 import type { ProcessName, StoryName, StoryView, SystemName, VerdictView } from "../protocol.ts";
@@ -12,24 +13,27 @@ export interface Scene {
   readonly system: System;
   /** The replica that led when the story began. */
   readonly leader: ProcessName;
-  /** The message at which the fault aims. */
+  /** The in-flight network message that the story's fault will hit, once the script has found it. */
   target?: Message | undefined;
   say(sentence: string): void;
 }
 
-/** Each `yield` lets one simulated millisecond pass. */
+/** A story step as a generator function. Each `yield` lets one simulated millisecond pass. */
 export type Script = Generator<void, void, void>;
 
 interface Step {
   readonly title: string;
-  /** Whether the captions tell what happens to the cache. */
+  /** If true, this step's captions also include the sentences about the front-end's cache. */
   readonly concernsCache?: true;
   play(scene: Scene): Script;
 }
 
 export interface Story extends Pick<StoryView, "introduction" | "assumption"> {
   readonly steps: readonly Step[];
-  /** The explanations for the last caption. Each is appended only if the checkers have given the verdict that it explains. */
+  /**
+   * For each system and verdict, a sentence that explains it. The one that matches the checkers' actual verdict is
+   * appended to the story's last caption.
+   */
   readonly reasons: Readonly<Record<SystemName, Partial<Record<VerdictView["kind"], string>>>>;
 }
 
@@ -39,11 +43,13 @@ function* wait(ms: number): Script {
 
 function* untilAnswered({ system }: Scene): Script {
   while (system.buyers.pending.size > 0) yield;
-  // The slower follower and the request's trace need a little longer.
+  // Let the slower follower catch up, and the request's trace complete.
   yield* wait(110);
 }
 
-/** Orders a lamp, and stops when a message with this role is about halfway. */
+/**
+ * Orders a lamp, and lets time pass until the first network message with this `role` is about halfway to its receiver.
+ */
 function* orderUntil(role: Description["role"], scene: Scene): Script {
   scene.system.act({ kind: "buy", item: "Lamp", quantity: 1 });
   while (scene.target === undefined) {

@@ -1,13 +1,16 @@
-/** Plays a story in both systems, step by step. The system that finishes a step first waits for the other. */
+/**
+ * Plays a guided story step by step in both simulated systems, Bazaar and the course protocol. The one that finishes a
+ * step first waits for the other.
+ */
 import { assert, present } from "../../../src/lib/assert.ts";
 import type { StoryName, StoryView, SystemName } from "../protocol.ts";
 import { type Scene, type Script, stories } from "./stories.ts";
 import type { System } from "./system.ts";
 
-/** The time limit for one step. Only a system with a bug exceeds it. */
+/** The most simulated milliseconds that one step of a story may take. Only a bug can exceed this. */
 const stepMsMax = 20_000;
 
-/** The progress of one system. */
+/** How far the story has got in one of the two simulated systems, with its captions so far. */
 interface SystemProgress {
   readonly name: SystemName;
   readonly scene: Scene;
@@ -60,7 +63,7 @@ export class StoryPlayer {
     this.tick();
   }
 
-  /** Continues the scripts. To be called after each millisecond of a step. */
+  /** Advances both systems' story scripts by one `yield`. Call it after each simulated millisecond of a step. */
   tick(): void {
     assert(this.#stepMs++ < stepMsMax, "a story's step ends in time");
     for (const part of Object.values(this.#parts)) {

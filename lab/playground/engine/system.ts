@@ -1,4 +1,7 @@
-/** One of the two systems in a simulated world of its own. This class supervises its processes and carries out actions. */
+/**
+ * Runs either Bazaar or the course protocol in its own simulated world (clock, network and disks). This class
+ * supervises the system's processes, and applies the user's actions to them.
+ */
 import { unreachable } from "../../../src/lib/assert.ts";
 import type { ClusterStatus, ProcessStatus } from "../../../src/protocol/process.ts";
 import { describeProcesses, type ProcessEvents, SimProcess } from "../../sim/world/process.ts";
@@ -10,10 +13,13 @@ import { addressOf, market, replicaNames, roleOf } from "./shop.ts";
 import { Timeline } from "./timeline.ts";
 import { Traffic } from "./traffic.ts";
 
-/** Messages are slow enough to be seen in slow motion, and arrive in one piece. */
+/**
+ * The simulated network: messages take 8 to 10 ms, which is slow enough to watch in slow motion, and are never
+ * fragmented.
+ */
 export const networkConditions = { fastMs: 8, slowMs: 10, splitChance: 0 } as const;
 const readyWithinMs = 10_000;
-/** After the start, the front-end gets its lease within this time. */
+/** How long a system runs after startup before the user sees it, so that the front-end has obtained its lease. */
 const settleMs = 300;
 const restartAfterMs = 500;
 
@@ -24,14 +30,14 @@ export class System {
   readonly processes: Processes;
   readonly buyers: Buyers;
   readonly traffic: Traffic;
-  /** Receives the narration while a story runs. */
+  /** While a guided story runs, this receives the sentences for its captions. */
   onNarration: Narrate | undefined;
   readonly #world: World;
   readonly #timeline: Timeline;
   readonly #highestPosition = { value: 0 };
   readonly #statuses = new Map<ProcessName, ProcessStatus>();
   readonly #starts = new Map<ProcessName, number>();
-  /** When the system was ready. The times in views count from here. */
+  /** The simulated time at which startup finished. All times shown on the page are relative to it. */
   #readyMs = 0;
 
   constructor(seed: number, implement: (processes: Processes, narrate: Narrate) => Implementation) {
@@ -80,13 +86,19 @@ export class System {
     this.#world.leave();
   }
 
-  /** Time is added in integer microseconds, so that the result does not depend on the size of the steps. */
+  /**
+   * Advances simulated time by `us` microseconds. Integer arithmetic makes the result independent of how the time is
+   * split into steps.
+   */
   advance(us: number): Promise<void> {
     this.#world.enter();
     return this.#world.schedule.run((Math.round(this.nowMs * 1_000) + us) / 1_000);
   }
 
-  /** An action that does not apply, such as killing the leader while there is none, does nothing. */
+  /**
+   * Applies a user action to this system. An action that is impossible now, such as killing the leader while there is
+   * none, is ignored.
+   */
   act(action: Exclude<Action, { kind: "next-step" }>): void {
     this.#world.enter();
     switch (action.kind) {
@@ -206,7 +218,8 @@ export class System {
       },
     };
     return new SimProcess(addressOf(name), this.#world.network, events, async (host) => {
-      // A front-end traces only a few requests a second, and the crowd must not use them up.
+      // A front-end traces only a few requests per second, so enable tracing only while one of the user's own requests
+      // is pending.
       Object.defineProperty(host, "tracesRequests", { get: () => this.buyers.pending.size > 0 });
       const startedMs = this.nowMs;
       const running = await this.implementation.start(name, host);
@@ -217,8 +230,9 @@ export class System {
   }
 
   /**
-   * A replica flushes its store when it is asked for its status. If a view asked, the page's frame rate would change the
-   * run. So a process is asked within the simulation, whenever something has happened to it.
+   * Refreshes a process's cached status, as an event inside the simulation. It is called whenever something happens to
+   * the process. `view` must not ask instead: a status request makes a replica flush its store, so the page's frame
+   * rate would change the run.
    */
   #askStatus(name: ProcessName): void {
     const process = this.processes[name];

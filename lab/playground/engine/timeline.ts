@@ -1,4 +1,7 @@
-/** Keeps a system's newest events, and gives the visitor's requests their traces, as `watch --requests` prints them. */
+/**
+ * Keeps the most recent events of one simulated system, and attaches to each of the user's requests its trace, as
+ * `watch --requests` prints it.
+ */
 import { eventParts } from "../../../src/cli/output/event-text.ts";
 import { RequestTraces } from "../../../src/cli/output/request-traces.ts";
 import { stepLines } from "../../../src/cli/output/trace-text.ts";
@@ -10,13 +13,17 @@ import type { BuyerRequest } from "./buyers.ts";
 import { keepNewest } from "./newest.ts";
 
 const eventsMax = 30;
-/** The trace of a read is complete at once. That of an order waits 100 ms for the slowest replica. */
+/**
+ * The delays after a reply at which finished traces are collected. A read's trace is complete at once; an order's waits
+ * 100 ms for the slowest replica.
+ */
 const completeAfterMs = [0, 101] as const;
 
 function toShownEvent(timed: TimelineEvent): ShownEvent {
   const { event } = timed;
   const parts = eventParts(timed);
-  // Only the published protocol has a leader in term 0. It has neither terms nor elections.
+  // A leader in term 0 means the course protocol, which has neither terms nor elections, and so needs different
+  // wording.
   if (event.kind !== "state-changed" || event.term > 0 || event.leader === null) return parts;
   return {
     ...parts,
@@ -32,7 +39,10 @@ export class Timeline {
   /** The requests that wait for their traces, keyed by the id of the trace. */
   readonly #traced = new Map<string, BuyerRequest>();
 
-  /** `received` returns the request that the front-end is receiving, if it is the visitor's. */
+  /**
+   * `received` must return the request that the front-end is currently receiving if the user sent it, and otherwise
+   * `undefined`.
+   */
   constructor(schedule: Schedule, received: () => BuyerRequest | undefined) {
     this.#schedule = schedule;
     this.#received = received;
@@ -49,7 +59,7 @@ export class Timeline {
     } else if (!isRequestEvent(event)) keepNewest(this.events, toShownEvent(timed), eventsMax);
   }
 
-  /** Ends the traces of a front-end that has exited, because its successor uses the same ids. */
+  /** Completes the open traces of a front-end that has exited, because the restarted front-end will reuse their ids. */
   exited(process: string): void {
     const at = this.#schedule.now;
     const event = {

@@ -1,4 +1,7 @@
-/** Watches the messages of one simulated network, and loses those that a story chooses. */
+/**
+ * Records the messages on one simulated network for the playground's diagram, and drops those that a story's fault
+ * hits.
+ */
 import { present } from "../../../src/lib/assert.ts";
 import { ByteReader } from "../../../src/lib/bytes.ts";
 import type { Channel, Payload, Tap } from "../../sim/machines/network.ts";
@@ -7,7 +10,10 @@ import { type MessageView, type ProcessName, processNames } from "../protocol.ts
 import { keepNewest } from "./newest.ts";
 
 export interface Description extends Pick<MessageView, "label" | "topic"> {
-  /** Marks the messages at which stories aim their faults. `order` and `reply` pass between front-end and leader. */
+  /**
+   * Marks a message that a story can choose to drop or interrupt. `order` and `reply` are the order and its answer
+   * between front-end and leader.
+   */
   readonly role?: "order" | "reply" | "invalidation";
 }
 
@@ -39,16 +45,25 @@ export class Traffic implements Tap {
   readonly #describe: (frame: SentFrame) => Description;
   readonly #onActivity: (name: ProcessName) => void;
   readonly #inFlight = new Map<() => void, Message>();
-  /** Routine messages have their own list, so that they do not displace the others. */
+  /**
+   * Recently delivered messages. Routine ones, such as heartbeats, have a separate list, so that they do not push out
+   * the interesting ones.
+   */
   readonly #arrived = { routine: [] as MessageView[], other: [] as MessageView[] };
   readonly #broken = new WeakSet<Channel>();
   #lastId = 0;
-  /** The number of messages that were sent and are not routine. */
+  /** The number of messages sent so far, not counting routine ones such as heartbeats. */
   notableCount = 0;
-  /** The HTTP request that the front-end has read last. Unknown after a pause, which can reorder requests. */
+  /**
+   * The HTTP request most recently delivered to the front-end. It is `undefined` if the front-end was paused, because
+   * it may then read requests in a different sequence.
+   */
   lastRequest: object | undefined;
 
-  /** `onActivity` is called when a process receives a message, or sends one that is not routine. */
+  /**
+   * `describe` labels a frame. `onActivity` is called when a process receives any message, or sends one other than
+   * routine traffic such as heartbeats.
+   */
   constructor(describe: (frame: SentFrame) => Description, onActivity: (name: ProcessName) => void) {
     this.#onActivity = onActivity;
     this.#describe = describe;
@@ -63,7 +78,10 @@ export class Traffic implements Tap {
     return [...arrived, ...this.inFlight.map(({ view }) => view)].sort((a, b) => a.id - b.id);
   }
 
-  /** Loses all data on the channel, now and later. TCP never loses one message and then delivers the next. */
+  /**
+   * Drops every message on the channel, both in flight and future. Dropping only one would be unrealistic: TCP never
+   * loses one message and then delivers the next.
+   */
   breakChannel(channel: Channel): void {
     this.#broken.add(channel);
     for (const message of this.#inFlight.values())
@@ -110,7 +128,8 @@ export class Traffic implements Tap {
       payload.kind === "http"
         ? [describeHttp(payload)]
         : framesIn(payload.bytes).map((frame) => this.#describe({ ...frame, ...ends }));
-    // One write can contain several frames. The most important ones name the message.
+    // One socket write can contain several frames. Label it after those with a `role`, or else the first that is not
+    // routine.
     const withRole = parts.filter(({ role }) => role !== undefined);
     const main =
       withRole[0] ?? parts.find((part) => part.topic !== "routine") ?? present(parts[0], "a frame");
@@ -130,7 +149,10 @@ function describeHttp({ request, status }: Extract<Payload, { kind: "http" }>): 
   return { label: status < 500 ? "refused" : "error", topic };
 }
 
-/** A frame has the length of its body in four bytes, its kind in one byte, and its body. */
+/**
+ * Splits the bytes of a socket write into frames. Each frame consists of its body's length (4 bytes), its kind (1 byte)
+ * and its body.
+ */
 function framesIn(bytes: Uint8Array): readonly Pick<SentFrame, "kind" | "body">[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const frames = [];

@@ -1,8 +1,14 @@
-/** The playground's worker, which runs both systems. The page gives it the version of its code as its name. */
+/**
+ * The entry point of the playground's web worker, which runs the simulation. The page passes the version of the code in
+ * the worker's `name`.
+ */
 import type { Request, Response } from "../protocol.ts";
 import { Playground } from "./playground.ts";
 
-/** The worker's global scope. This folder is checked with Node's types, like the code that it runs. */
+/**
+ * Declares the web worker's global scope by hand, because this folder is type-checked with Node's types, like the
+ * production code that it runs.
+ */
 declare const self: {
   readonly name: string;
   onmessage: (event: { readonly data: Request }) => void;

@@ -1,4 +1,7 @@
-/** What a visitor can do to both systems: shop, break and repair. */
+/**
+ * The playground's buttons for looking up and buying items, injecting faults, and repairing them. Each acts on both
+ * simulated systems.
+ */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { plural } from "../../../src/ui/shared/format.ts";

@@ -1,4 +1,4 @@
-/** The playground's page: the choice of a story, the controls, and both systems side by side. */
+/** The playground's page: the list of guided stories, the controls, and Bazaar and the course protocol side by side. */
 import type { JSX } from "preact";
 import { Empty } from "../../../src/ui/shared/parts.tsx";
 import { storyTitles } from "../protocol.ts";
@@ -17,7 +17,7 @@ function StoryLinks({ player }: { readonly player: Player }): JSX.Element {
     <nav aria-label="Stories">
       {Object.entries({ "": "Free play", ...storyTitles }).map(([name, title]) => {
         const link = name && `story=${name}`;
-        // A link to the current address causes no `hashchange`.
+        // Clicking the link of the current story fires no `hashchange`, so restart that story explicitly.
         const restart = (): void => {
           if (location.hash.slice(1) === link) void player.open(link);
         };
@@ -32,7 +32,7 @@ function StoryLinks({ player }: { readonly player: Player }): JSX.Element {
           </a>
         );
       })}
-      {/* The address holds the run, so this cannot be a link to an anchor. */}
+      {/* Not an anchor link, because the URL fragment already stores the current run. */}
       <button type="button" onClick={() => document.getElementById("explanation")?.focus()}>
         Explain the words
       </button>

@@ -1,4 +1,4 @@
-/** What a visitor needs to know to read the page, and what is simulated. */
+/** The playground's glossary, and its note on which parts are real code and which are simulated. */
 import type { JSX } from "preact";
 import { Section } from "../../../src/ui/shared/parts.tsx";
 import type { View } from "../protocol.ts";

@@ -1,6 +1,7 @@
 /**
- * Two rows of processes, and the messages that travel between them. As in the console's diagram, the links lie in stretched
- * bands beside the rows, so all coordinates are percentages of a band. Screen readers get the list of messages instead.
+ * The playground's diagram: two rows of processes, and the messages that travel between them. As in the web console's
+ * diagram, the connecting lines are drawn in horizontal *bands* above, between and below the rows. The bands stretch
+ * with the layout, so all coordinates are percentages of a band. Screen readers get a list of messages instead.
  */
 import type { JSX } from "preact";
 import { centre, Lines, linkState } from "../../../src/ui/console/screens/diagram.tsx";
@@ -9,7 +10,9 @@ import { isInFlight, type Player } from "./player.ts";
 
 const names: readonly string[] = ["buyers", ...processNames];
 const perRow = 3;
-/** In real time, a link is marked for this long after it has carried a message. */
+/**
+ * At real-time speed, the line between two processes stays highlighted for this long after it has carried a message.
+ */
 const flowMs = 300;
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
@@ -50,7 +53,8 @@ function Message(props: {
   const { message, link, nowMs } = props;
   const { sentMs, arrivesMs = Number.POSITIVE_INFINITY, topic, label, isLost } = message;
   const progress = reducedMotion.matches ? 0.5 : (nowMs - sentMs) / (arrivesMs - sentMs);
-  // Labels keep away from the ends, where the links meet. A lost message gets half of the way.
+  // Move a message's label only between 20 % and 80 % of its line, away from the ends where lines meet. A lost message
+  // stops at 50 %.
   const share = 0.2 + progress * (isLost ? 0.3 : 0.6);
   const isForward = message.from === link.a;
   const t = isForward ? share : 1 - share;
@@ -94,7 +98,7 @@ export function MessageDiagram(props: {
       />
     );
   };
-  // Of several messages in one direction only the oldest has a label, because they would cover each other.
+  // Label only the oldest message in each direction, because several labels would overlap.
   const labels = (link: Link): readonly JSX.Element[] =>
     [link.a, link.b]
       .flatMap((sender) => messagesOn(link).find(({ from }) => from === sender) ?? [])

@@ -1,9 +1,15 @@
-/** Plays a run: decides how much simulated time passes in each frame, and keeps the run's link in the address. */
+/**
+ * Drives the playground's simulation from the page: decides how much simulated time passes in each animation frame, and
+ * keeps a link to the current run in the browser's address bar.
+ */
 import type { Action, MessageView, Request, SystemView, View } from "../protocol.ts";
 import type { SendToWorker } from "./start-worker.ts";
 import { systemNames } from "./systems.ts";
 
-/** Simulated time per real time. The speed `follow` applies only while a message is in flight and there is no crowd. */
+/**
+ * The playback speeds; `rate` is simulated time divided by real time. `follow` slows down only while a message is in
+ * flight and no automatic buyers are active.
+ */
 export const speeds = {
   follow: { label: "Slow for messages", rate: 1 / 70 },
   real: { label: "Real time", rate: 1 },
@@ -17,11 +23,11 @@ export interface PlayerState {
   readonly view: View | undefined;
   readonly speed: Speed;
   readonly isStopped: boolean;
-  /** Whether the story or the replay runs to its end as fast as it can. */
+  /** Whether the user chose "Skip to the end", so that the story or replay runs as fast as possible. */
   readonly isSkipping: boolean;
   readonly showsRoutine: boolean;
   readonly waitsAfterSteps: boolean;
-  /** Why the last request was refused, or empty. */
+  /** Why the worker refused the page's last request, or "" if it did not. */
   readonly failure: string;
 }
 
@@ -31,7 +37,7 @@ export interface PlayerProps {
 }
 
 const advanceMsMax = 1_000;
-/** Nobody can follow a message in real time, so fewer frames suffice. */
+/** The time between frames at real-time speed. Messages are then too fast to follow, so a low frame rate is enough. */
 const realTimeFrameMs = 80;
 const seedMax = 1_000_000;
 
@@ -43,12 +49,12 @@ const hasTraffic = ({ messages, nowMs }: SystemView): boolean =>
 
 export const isInStory = ({ story }: View): boolean => story !== undefined && story.state !== "ended";
 
-/** Whether a story or a replay decides what happens. */
+/** Whether a guided story or the replay of a link is in control, rather than the user. */
 export const isScripted = (view: View): boolean => isInStory(view) || view.replay !== undefined;
 
 const awaitsStep = ({ story, replay }: View): boolean => story?.state === "waiting" && replay === undefined;
 
-/** How long a story rests after a step, so that its captions can be read. */
+/** How long a guided story pauses after a step, in real milliseconds, so that the user can read the captions. */
 function readingMs({ story }: View): number {
   const step = story?.steps[story.begun - 1];
   return step === undefined ? 0 : 3_000 + 15 * `${step.published}${step.bazaar}`.length;
@@ -61,7 +67,7 @@ export class Player {
     isStopped: false,
     isSkipping: false,
     showsRoutine: false,
-    // On a narrow screen, the visitor needs time to scroll from one system to the other.
+    // Wait for a click after each step on narrow screens, where the user must scroll between the two systems.
     waitsAfterSteps: matchMedia("(width < 900px)").matches,
     failure: "",
   };
@@ -82,7 +88,7 @@ export class Player {
     return this.#state;
   }
 
-  /** Simulated time per real time, at this moment. */
+  /** The current playback rate: simulated time divided by real time, or 0 while stopped. */
   get rate(): number {
     const { view, speed, isStopped, isSkipping } = this.#state;
     if (view === undefined || isStopped || awaitsStep(view)) return 0;
@@ -95,7 +101,10 @@ export class Player {
     this.#onChange();
   }
 
-  /** Starts the run of a URL fragment. If that is empty or refused, it starts a new run. */
+  /**
+   * Starts the run that the URL fragment `link` describes. If the fragment is empty or invalid, starts a new run with a
+   * random seed.
+   */
   async open(link: string): Promise<void> {
     this.set({ failure: "", isSkipping: false });
     const isOpen =
@@ -121,7 +130,10 @@ export class Player {
     await this.#send({ kind: "next-message", skipsRoutine: !this.#state.showsRoutine });
   }
 
-  /** Puts the link to the run so far into the address. Returns false if the run is too long for a link. */
+  /**
+   * Writes a link that replays the run so far into the browser's address bar. Returns false if the run is too long for
+   * a link.
+   */
   saveLink(): boolean {
     const link = this.#state.view?.link;
     history.replaceState(null, "", `#${link ?? ""}`);
@@ -141,7 +153,7 @@ export class Player {
 
   async #frame(passedMs: number): Promise<void> {
     const { view, speed, isStopped, isSkipping, waitsAfterSteps } = this.#state;
-    // The answer to a visitor's request may outdate the view.
+    // Skip this frame while a request to the worker is pending, because its answer may replace `view`.
     if (view === undefined || isStopped || this.#unanswered > 0) return;
     if (awaitsStep(view)) {
       this.#restedMs += passedMs;
@@ -165,7 +177,10 @@ export class Player {
     await this.#send({ kind: "act", action: { kind: "next-step" } });
   }
 
-  /** Returns whether the worker carried out the request. */
+  /**
+   * Sends a request to the simulation worker, and stores the new view or the error. Returns whether the request was
+   * carried out.
+   */
   async #send(request: Request): Promise<boolean> {
     this.#unanswered++;
     if (request.kind !== "advance") this.#moving = systemNames;

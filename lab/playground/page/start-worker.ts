@@ -1,4 +1,4 @@
-/** Starts the worker, whose code is part of the page (scripts/pages.ts). */
+/** Starts the playground's simulation worker from a script that scripts/pages.ts embeds in the HTML page. */
 import type { Request, Response } from "../protocol.ts";
 
 /** Sends a request to the worker. Once the worker has failed, all requests are rejected. */

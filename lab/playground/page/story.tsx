@@ -1,4 +1,7 @@
-/** A story's introduction, and what each of its steps did in both systems. */
+/**
+ * Components that show a guided story's introduction, and what each of its steps did in Bazaar and in the course
+ * protocol.
+ */
 import type { JSX } from "preact";
 import { Section } from "../../../src/ui/shared/parts.tsx";
 import { type StoryView, storyTitles } from "../protocol.ts";

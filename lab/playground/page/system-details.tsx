@@ -1,4 +1,7 @@
-/** What has happened in one system: the checker's proof, the requests with their traces, the messages and the events. */
+/**
+ * The playground's detail panel for one simulated system: the checker's proof of a violation, the requests with their
+ * traces, the messages and the events.
+ */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { eventRows } from "../../../src/ui/console/screens/timeline-screen.tsx";
@@ -9,7 +12,10 @@ import type { SystemProps } from "./system-panel.tsx";
 import { systemTitles } from "./systems.ts";
 import { formatSeconds } from "./time-controls.tsx";
 
-/** Renders its content only while it is open, because the page is rendered in every frame. */
+/**
+ * A collapsible `<details>` element. It renders its content only while open, because the page is re-rendered in every
+ * animation frame.
+ */
 function Disclosure(props: {
   readonly summary: string;
   readonly children: () => ComponentChildren;

@@ -1,4 +1,7 @@
-/** One system at this moment: its stock, its processes with their caches and logs, and the checkers' verdict. */
+/**
+ * The playground's main panel for one simulated system: its current stock, its processes with their caches and logs,
+ * and the checkers' verdict.
+ */
 import type { JSX } from "preact";
 import { ProcessNode } from "../../../src/ui/console/screens/diagram.tsx";
 import { formatInteger } from "../../../src/ui/shared/format.ts";
@@ -60,7 +63,10 @@ function Cache({ system }: { readonly system: SystemView }): JSX.Element {
   );
 }
 
-/** `blamed`: the ids of the requests that the verdict points at. */
+/**
+ * Shows the end of a replica's log. Entries with the request ids in `blamed`, which are involved in a violation, are
+ * highlighted.
+ */
 function Log({ log, blamed }: { readonly log: LogView; readonly blamed: readonly number[] }): JSX.Element {
   const { process, commitIndex } = log;
   const entries = log.entries.slice(-entriesShown);

@@ -1,4 +1,6 @@
-/** The two systems, in the order in which the page shows them. */
+/**
+ * The two simulated systems, from left to right on the page: the course assignment's published protocol, and Bazaar.
+ */
 import type { SystemName } from "../protocol.ts";
 
 export const systemNames: readonly SystemName[] = ["published", "bazaar"];

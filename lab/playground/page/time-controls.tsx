@@ -1,4 +1,6 @@
-/** The controls of simulated time, the progress of a story or a replay, and the link to the run. */
+/**
+ * The playground's controls for simulated time, its progress line for a story or a replay, and its "Copy link" button.
+ */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { Select } from "../../../src/ui/shared/parts.tsx";
@@ -54,7 +56,7 @@ export function TimeControls(props: PlayerProps): JSX.Element {
       {label}
     </label>
   );
-  // A button with `disabled` would lose the keyboard's focus.
+  // Use `aria-disabled`, because a button with `disabled` would lose the keyboard focus.
   const button = (label: string, click: () => unknown, isEnabled = true): JSX.Element => (
     <button type="button" aria-disabled={!isEnabled} onClick={() => isEnabled && click()}>
       {label}

@@ -1,4 +1,4 @@
-/** "Asterix and Double Trouble", a stock bazaar. */
+/** The HTTP API of the published course system "Asterix and Double Trouble", a stock bazaar. */
 import { mappedDialect } from "./mapped-dialect.ts";
 
 export const asterix = mappedDialect("asterix", {

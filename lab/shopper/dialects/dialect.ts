@@ -1,6 +1,6 @@
 /**
- * The API of another system: for each operation, the request and the parser of its answer. mapped-dialect.ts makes a
- * dialect from a mapping, and dialect-service.ts sends its requests.
+ * A *dialect* describes another system's HTTP API: for each operation, how to build the request and parse the answer.
+ * mapped-dialect.ts creates a dialect from a JSON mapping, and dialect-service.ts sends its requests.
  */
 import type { Side } from "../../../src/client/types.ts";
 import type { OrderRequest, ReportedOrder, ShownItem } from "../port/service.ts";
@@ -16,11 +16,13 @@ export interface DialectRequest {
 
 export interface Call<About, Told> {
   readonly ask: (about: About) => DialectRequest;
-  /** Throws `MalformedReply` if the dialect does not describe this reply. The default status is 200. */
+  /**
+   * Parses a reply; `status` defaults to 200. Throws `MalformedReply` if the dialect does not describe such a reply.
+   */
   readonly read: (body: string, status?: number) => Told;
 }
 
-/** An item that has `when` units or fewer is filled up to `to`, sooner or later. */
+/** A server's automatic restock rule: an item that has `when` units or fewer is eventually filled up to `to`. */
 export interface Restock {
   readonly when: number;
   readonly to: number;
@@ -28,7 +30,7 @@ export interface Restock {
 
 export interface Dialect {
   readonly name: string;
-  /** Names or ids of the items, because these systems have no list of items. */
+  /** The names or ids of the server's items. They must be configured, because these APIs cannot list their items. */
   readonly items: readonly string[];
   readonly sides: readonly Side[];
   /** Whether a confirmation contains an order number. */

@@ -27,10 +27,10 @@ interface Visit {
 }
 
 interface Trouble {
-  /** Deviations of the fake service. */
+  /** Makes the fake server misbehave: `fault` injects a failure into the nth order, and `twist` rewrites answers. */
   readonly fault?: (order: number) => Fault | undefined;
   readonly twist?: (answer: Answer) => Answer;
-  /** The names of the items, if they differ from the published system's. */
+  /** Overrides the names of the fake server's items. */
   readonly names?: readonly string[];
 }
 
@@ -55,7 +55,7 @@ async function visit(
 }
 
 for (const dialect of names) {
-  test(`with the dialect ${dialect} clients read and order, and all answers are consistent`, async (t) => {
+  test(`against a fake ${dialect} server, \`shop\` reads and orders without errors or mismatches`, async (t) => {
     const { report, market } = await visit(t, dialect);
     assert.deepEqual([report.errors, report.errorMessages, report.mismatches], [0, [], []]);
     assert(report.ordersPlaced > 20);
@@ -65,20 +65,23 @@ for (const dialect of names) {
     assert.equal(shopExitCode(report), 0);
   });
 
-  longTest(`a refusal by ${dialect} is counted, and is no error`, async (t) => {
-    const { report } = await visit(t, dialect, {
-      mode: "order",
-      sides: "buy",
-      iterations: 120,
-      quantity: { low: 100, high: 100 },
-    });
-    const refused = Object.values(report.ordersRefused).reduce((sum, count) => sum + count, 0);
-    assert(refused > 0);
-    assert.equal(refused + report.ordersPlaced, 360);
-    assert.equal(shopExitCode(report), 0);
-  });
+  longTest(
+    `\`shop\` counts orders that a fake ${dialect} server refuses as refusals, not as errors`,
+    async (t) => {
+      const { report } = await visit(t, dialect, {
+        mode: "order",
+        sides: "buy",
+        iterations: 120,
+        quantity: { low: 100, high: 100 },
+      });
+      const refused = Object.values(report.ordersRefused).reduce((sum, count) => sum + count, 0);
+      assert(refused > 0);
+      assert.equal(refused + report.ordersPlaced, 360);
+      assert.equal(shopExitCode(report), 0);
+    },
+  );
 
-  test(`an order to ${dialect} whose connection broke is of unknown outcome, and not sent again`, async (t) => {
+  test(`if the connection to a ${dialect} server breaks during an order, \`shop\` counts an unknown outcome and does not retry`, async (t) => {
     const { report, market } = await visit(
       t,
       dialect,
@@ -91,13 +94,13 @@ for (const dialect of names) {
   });
 }
 
-test("the flask dialect finds the items of Bazaar's `stocks` market on a server that lacks flask's own items", async (t) => {
+test("with the flask dialect, `shop` falls back to the items of Bazaar's `stocks` market if the server lacks flask's own items", async (t) => {
   const { report } = await visit(t, "flask", {}, { names: ["FishCo", "BoarCo"] });
   assert(report.ordersPlaced > 20);
   assert.equal(shopExitCode(report), 0);
 });
 
-test("flask's errors with status 200 are recorded as refused or not found", async (t) => {
+test("errors that a flask server sends with status 200 are recorded in the history as 409 or 404", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-dialect-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const record = join(directory, "history.jsonl");
@@ -119,7 +122,7 @@ test("flask's errors with status 200 are recorded as refused or not found", asyn
   assert.deepEqual([...new Set(kinds)].sort(), ["order 200", "order 409", "query 200", "query 404"]);
 });
 
-test("an order with unknown outcome is retried if the reply includes its idempotency key", async (t) => {
+test("`shop` retries an order after a 504 if the reply supplies an idempotency key, and sends that key", async (t) => {
   const unknown = { kind: "status", status: 504, headers: { "idempotency-key": "bz-7" } } as const;
   const { report, service } = await visit(
     t,
@@ -135,23 +138,26 @@ test("an order with unknown outcome is retried if the reply includes its idempot
 });
 
 for (const dialect of names) {
-  longTest(`a ${dialect} that returns a different order than was placed is detected`, async (t) => {
-    const lie = (text: string): string =>
-      text
-        .replace("Bought RPCs", "Bought XPCs")
-        .replace(/("(?:order_no|number)":\d+,"(?:stock_)?name":")\w+/, "$1NoCo");
-    const twist = (answer: Answer): Answer => ({ ...answer, body: lie(textOf(answer.body)) });
-    const { report } = await visit(t, dialect, {}, { twist });
-    assert(report.mismatchesTotal > 0);
-    assert.equal(shopExitCode(report), 3);
-  });
+  longTest(
+    `\`shop\` reports a mismatch if a ${dialect} server describes an order with the wrong item`,
+    async (t) => {
+      const lie = (text: string): string =>
+        text
+          .replace("Bought RPCs", "Bought XPCs")
+          .replace(/("(?:order_no|number)":\d+,"(?:stock_)?name":")\w+/, "$1NoCo");
+      const twist = (answer: Answer): Answer => ({ ...answer, body: lie(textOf(answer.body)) });
+      const { report } = await visit(t, dialect, {}, { twist });
+      assert(report.mismatchesTotal > 0);
+      assert.equal(shopExitCode(report), 3);
+    },
+  );
 }
 
 function textOf(body: unknown): string {
   return typeof body === "string" ? body : JSON.stringify(body);
 }
 
-test("an option that a dialect does not support is refused with advice", async (t) => {
+test("`shop` rejects a mode or option that the chosen server API does not support, and says why", async (t) => {
   const refuses = async (
     dialect: DialectName,
     options: Partial<ShopOptions>,
@@ -166,19 +172,19 @@ test("an option that a dialect does not support is refused with advice", async (
   await refuses("flask", { items: ["NoCo"] }, /not found.*stock_name=NoCo was answered with 404/);
 });
 
-/** Replaces each reply that contains `field`. */
+/** Makes the fake server replace every reply that mentions `field` with the given status and body. */
 function replacing(field: string, status: number, body: unknown): Trouble {
   return { twist: (answer) => (textOf(answer.body).includes(`"${field}"`) ? { status, body } : answer) };
 }
 
-test("a server with other fields or paths for look-ups is reported with its reply", async (t) => {
+test("if a server's look-up reply has unexpected fields or a 404, `shop` fails with a message that quotes the reply", async (t) => {
   await assert.rejects(visit(t, "asterix", {}, replacing("price", 200, { data: { qty: 1 } })), {
     message: /^"data.quantity" is missing: GET \/stocks\/\w+ was answered with 200 \{"data":\{"qty":1\}\}$/,
   });
   await assert.rejects(visit(t, "asterix", {}, replacing("price", 404, "bad URL")), /with 404 bad URL/);
 });
 
-test("a complete recording does not begin with a negative stock, which verify cannot read", async (t) => {
+test("`shop --alone` refuses to start if an item's stock is already negative", async (t) => {
   const oversold = replacing("price", 200, { data: { quantity: -4, price: 1 } });
   await assert.rejects(visit(t, "asterix", { alone: true }, oversold), /already oversold, with -4 units/);
 });
@@ -187,7 +193,7 @@ const confirmation = "transaction_number";
 
 for (const [what, field, status, body, exitCode, shown] of [
   [
-    "confirmations have other fields",
+    "confirmations have unexpected fields",
     confirmation,
     200,
     { id: 1 },
@@ -205,7 +211,14 @@ for (const [what, field, status, body, exitCode, shown] of [
     0,
     /3 {2}\[2J verified/,
   ],
-  ["orders have another path", confirmation, 404, "<html>", 1, /404 <html>\nFAILED: no order was confirmed/],
+  [
+    "the order path gets an HTML 404",
+    confirmation,
+    404,
+    "<html>",
+    1,
+    /404 <html>\nFAILED: no order was confirmed/,
+  ],
   ["order numbers are negative", confirmation, 200, { data: { [confirmation]: -1 } }, 1, /is negative/],
   [
     "equal orders share a number",
@@ -216,7 +229,7 @@ for (const [what, field, status, body, exitCode, shown] of [
     /an earlier order has/,
   ],
   [
-    "queries have another path",
+    "the query path gets an HTML 404",
     "number",
     404,
     "<html>",
@@ -226,7 +239,7 @@ for (const [what, field, status, body, exitCode, shown] of [
   ["queries are forbidden", "number", 403, "who?", 1, /403 who\?/],
   ["queries find nothing", "number", 404, "gone", 3, /is lost.*404 gone/],
 ] as const) {
-  test(`if ${what}, the report shows that and claims no verification`, async (t) => {
+  test(`if ${what}, the report of \`shop\` shows the server's reply or the problem, and does not say "verified"`, async (t) => {
     const options = {
       iterations: 1,
       items: ["FishCo"],
@@ -240,7 +253,7 @@ for (const [what, field, status, body, exitCode, shown] of [
   });
 }
 
-test("on a path that has worked before, an HTML error page counts as a refusal or a lost order", async (t) => {
+test("an HTML 404 page from a path that has worked before counts as a refused order, or for a query as a lost order", async (t) => {
   for (const [field, exitCode] of [
     [confirmation, 0],
     ["number", 3],
@@ -256,7 +269,7 @@ test("on a path that has worked before, an HTML error page counts as a refusal o
   }
 });
 
-test("an order is retried after a 503 with Retry-After", async (t) => {
+test("`shop` retries an order when another system's server answers 503 with Retry-After", async (t) => {
   const busy = { kind: "status", status: 503, headers: { "retry-after": "0" } } as const;
   const { report } = await visit(
     t,
@@ -267,7 +280,7 @@ test("an order is retried after a 503 with Retry-After", async (t) => {
   assert.deepEqual([report.ordersPlaced, report.retries503], [3, 1]);
 });
 
-test("a run that has not queried every order says what it has checked instead", async (t) => {
+test("if `shop` did not query every order, its report lists what was and was not checked", async (t) => {
   for (const [dialect, options, ending] of [
     ["asterix", { mode: "lookup" }, /\n\nnot checked: orders.*\nnot checked: .*fresh; add --alone.*\n$/],
     [

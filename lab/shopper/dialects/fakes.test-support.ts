@@ -22,7 +22,10 @@ const errorAnswer = (code: number, message: string): Answer => ({
   body: { error: { code, message } },
 });
 
-/** Splits `GET /orders/7` into `["GET /orders/", "7"]`, and drops the query string. */
+/**
+ * Splits a request such as `GET /orders/7?a=1` into `"GET /orders/"`, the last path segment `"7"`, and the query
+ * parameters.
+ */
 function callOf({ method, path }: SeenRequest): readonly [string, string, URLSearchParams] {
   const { pathname, searchParams } = new URL(path, "http://fake");
   const end = pathname.lastIndexOf("/") + 1;
@@ -61,7 +64,7 @@ const toystore: FakeSystem = {
       const toy = market.item(last);
       if (toy === undefined) return errorAnswer(404, "product not found");
       const { name, quantity: qty, priceMinor, volume } = toy;
-      // A reply from the cache has no price.
+      // Omit the price from some replies, as the real toy store does when it answers from its cache.
       return ok(volume % 2 === 0 ? { name, qty, cost: priceMinor / 100 } : { name, qty });
     }
     if (call === "GET /orders/") {

@@ -1,10 +1,11 @@
 /**
- * The stock bazaar on Flask. Its server differs from its documents: it trades only for `Buy` and `Sell`, answers a
- * refused order and an unknown order number with status 200, and returns an order's quantity as text.
+ * The HTTP API of the published course system "stock bazaar on Flask". Its server differs from its documents: it
+ * accepts only the spellings `Buy` and `Sell`, answers a refused order and an unknown order number with status 200, and
+ * returns an order's quantity as a string.
  */
 import { mappedDialect } from "./mapped-dialect.ts";
 
-/** Items of a Bazaar market `stocks` that is started with this dialect. */
+/** The items of Bazaar's built-in market `stocks`, so that this dialect also works against that market. */
 const bazaarItems = ["FishCo", "BoarCo", "MenhirCo", "GameStart"];
 
 const trade = { stock_name: "{name}", trade_type: "{type}", quantity: "{quantity}" };

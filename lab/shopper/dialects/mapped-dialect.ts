@@ -1,4 +1,7 @@
-/** Makes a dialect from a mapping. The built-in dialects and those of files are made in the same way. */
+/**
+ * Builds a `Dialect`, which makes requests and parses replies, from a mapping of JSON templates. It is used both for
+ * the built-in dialects and for users' mapping files.
+ */
 import { MalformedReply } from "../../../src/client/fields.ts";
 import type { Side } from "../../../src/client/types.ts";
 import { insufficientStock } from "../../check/history.ts";
@@ -66,7 +69,7 @@ function requestOf({ request, json, form }: MappedCall, values: Values): Dialect
   };
 }
 
-/** The values of the first error reply that matches. */
+/** Returns the placeholder values of the first error template that matches this status and body, or `undefined`. */
 function errorIn(errors: ErrorReplies, body: string, status: number): Values | undefined {
   for (const error of errors ?? []) {
     try {
@@ -102,7 +105,7 @@ function itemOf(row: Values): Omit<ShownItem, "name"> {
 }
 
 function orderOf(row: Values, types: Readonly<Record<Side, string>>): ReportedOrder {
-  // Servers use negative numbers as error codes, which must not pass for placed orders.
+  // Some servers signal an error with a negative order number, which must not be mistaken for a placed order.
   if ("number" in row && integer(row, "number") < 0) throw new MalformedReply("{number} is negative");
   return {
     ...("number" in row && { number: integer(row, "number") }),

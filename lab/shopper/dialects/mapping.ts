@@ -1,12 +1,15 @@
 /**
- * A mapping describes a server's requests and replies as templates. docs/course/your-own-server.md explains the format.
- * The checks here ensure that `shop` can fill each request, and that a reply contains what `shop` claims to compare.
+ * Validates a mapping file, which describes a server's requests and replies as templates (see
+ * docs/course/your-own-server.md). The checks ensure that `bazaar shop` can fill in each request, and that each reply
+ * contains the values that `shop` compares.
  */
 import * as v from "valibot";
 import { nearest } from "../../../src/lib/nearest.ts";
 import { placeholdersIn } from "./template.ts";
 
-/** Templates are processed recursively, so their depth is limited. */
+/**
+ * The maximum nesting depth of a mapping file, which keeps the recursion over its templates from overflowing the stack.
+ */
 const depthMax = 32;
 
 function object<Entries extends v.ObjectEntries>(entries: Entries) {
@@ -52,7 +55,10 @@ const requestLine = v.pipe(
   ),
 );
 
-/** The fields of a call, with the placeholders that it may send and receive. */
+/**
+ * The schema fields for one API call in a mapping. `sent` lists the placeholders that its request may use, and
+ * `received` those of its reply.
+ */
 function call(sent: readonly string[], received: readonly string[]) {
   return {
     request: withAllowedPlaceholders(sent, requestLine),
@@ -109,7 +115,7 @@ export type Mapping = v.InferOutput<typeof schema>;
 export type MappedCall = NonNullable<Mapping["search"]>;
 export type ErrorReplies = v.InferOutput<typeof errorReplies>;
 
-/** The values that a call sends, such as `name` and `quantity`. */
+/** Lists the placeholders, such as `name` and `quantity`, that occur in a call's request. */
 export function sentPlaceholders({ request, json, form }: MappedCall): string[] {
   return placeholdersIn([request, json, form]).map((name) => name.replace(":text", ""));
 }
@@ -139,7 +145,10 @@ function isDeeperThan(depth: number, value: unknown): boolean {
   return depth === 0 || Object.values(value).some((member) => isDeeperThan(depth - 1, member));
 }
 
-/** Returns the mapping, or its problems. Each problem begins with the path of a field. */
+/**
+ * Validates a parsed mapping file. Returns the mapping, or a list of error messages that each begin with the path of a
+ * field.
+ */
 export function parseMapping(value: unknown): Mapping | string[] {
   if (isDeeperThan(depthMax, value)) return [`the file is nested more than ${depthMax} levels deep`];
   const parsed = v.safeParse(schema, value);

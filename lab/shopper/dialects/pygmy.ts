@@ -1,6 +1,6 @@
 /**
- * "Pygmy", a book store. Books are ordered by id, one copy at a time, and orders have no numbers: only the title can
- * be compared.
+ * The HTTP API of the published course system "Pygmy", a book store. Books are ordered by id, one copy at a time.
+ * Orders have no numbers, so `shop` can check only the title in a confirmation.
  */
 import { mappedDialect } from "./mapped-dialect.ts";
 

@@ -22,7 +22,7 @@ test("a reply that matches its template yields the placeholders' values", () => 
   }
 });
 
-test("a reply that does not match is rejected with the place of the difference", () => {
+test("a reply that does not match its template is rejected with the JSON path of the difference", () => {
   for (const [template, body, message] of [
     [{ data: [{ n: "{a}" }] }, '{"data": [{}]}', '"data[0].n" is missing'],
     [{ error: "{*}" }, '{"error": null}', '"error" is missing'],

@@ -4,13 +4,13 @@
  */
 import { entryOf, fields, list, MalformedReply } from "../../../src/client/fields.ts";
 
-/** Values by the name of their placeholder. */
+/** The value of each placeholder, keyed by the placeholder's name. */
 export type Values = Readonly<Record<string, unknown>>;
 
 /** Splits a text into literal parts, at even indices, and the names of placeholders between them. */
 const partsOf = (text: string): string[] => text.split(/\{([\w*?:-]+)\}/);
 
-/** The name of the placeholder, if the text consists of nothing else. */
+/** If the text is exactly one placeholder, such as "{name}", returns its name; otherwise `undefined`. */
 function solePlaceholder(text: string): string | undefined {
   const [, name] = partsOf(text);
   return text === `{${name}}` ? name : undefined;
@@ -29,7 +29,10 @@ export function fillText(text: string, values: Values, encode: (value: string) =
     .join("");
 }
 
-/** A placeholder that is a whole string keeps the type of its value, so `"{quantity}"` becomes a number. */
+/**
+ * Fills in the placeholders of a JSON template. A string that is exactly one placeholder takes the value's type, so
+ * `"{quantity}"` becomes a number.
+ */
 export function fillJson(template: object, values: Values): object {
   return JSON.parse(JSON.stringify(template), (_, value: unknown) => {
     if (typeof value !== "string") return value;
@@ -39,8 +42,9 @@ export function fillJson(template: object, values: Values): object {
 }
 
 /**
- * Returns the values in a reply's body, as rows. There is one row, unless the template has a list of one member: then
- * each member of the reply's list makes a row. Throws `MalformedReply` if the body does not match.
+ * Matches a reply's body against a template, and returns the placeholders' values as rows. Normally there is one row.
+ * An array of one element in the template matches an array of any length, and yields one row per element. Throws
+ * `MalformedReply` if the body does not match.
  */
 export function matchBody(template: unknown, body: string): Values[] {
   let value: unknown = body.trim();
@@ -81,12 +85,15 @@ function match(template: unknown, value: unknown, path: string): Values[] {
   return [values];
 }
 
-/** Combines each row of one part with each row of the other parts. */
+/** The Cartesian product of several lists of rows, with each combination merged into one row. */
 function crossJoin(parts: readonly Values[][]): Values[] {
   return parts.reduce((rows, part) => rows.flatMap((row) => part.map((more) => ({ ...row, ...more }))), [{}]);
 }
 
-/** A placeholder extends to the first occurrence of the literal part after it. The last part must end the text. */
+/**
+ * Matches a string against a template, and returns the placeholders' values. Each placeholder extends to the first
+ * occurrence of the literal text after it, except that the template's final literal must end the string.
+ */
 function matchText(template: string, text: string): Values | undefined {
   const [first = "", ...parts] = partsOf(template);
   if (!text.startsWith(first)) return undefined;

@@ -1,4 +1,7 @@
-/** The toy store. Its front-end leaves the price out of what it answers from its cache. */
+/**
+ * The HTTP API of the published course system "toy store". The price is optional, because its front-end omits it from
+ * cached replies.
+ */
 import { mappedDialect } from "./mapped-dialect.ts";
 
 export const toystore = mappedDialect("toystore", {

@@ -1,19 +1,20 @@
 /**
- * The service that clients use: our public API (public-api.ts) or that of another system (dialects/).
+ * The interface through which `bazaar shop` talks to a server: either Bazaar's own API (public-api.ts) or that of
+ * another system (dialects/).
  *
- * Calls reject with a `ClientFailure` if there is no usable answer. Fields that a service does not return are absent.
+ * Calls reject with a `ClientFailure` if there is no usable answer. Fields that a server does not return are absent.
  */
 import type { ClientCounters, ReplyFacts, Side } from "../../../src/client/types.ts";
 
 export interface ShownItem {
-  /** The name or id that requests use. */
+  /** The name or id by which requests refer to the item. */
   readonly name: string;
   readonly title?: string | undefined;
   readonly topic?: string | undefined;
   readonly quantity: number;
   readonly volume?: number | undefined;
   readonly priceMinor?: number | undefined;
-  /** The other items whose stock each unit of this item consumes. */
+  /** For a bundle, the component items whose stock it consumes. */
   readonly uses?: readonly { readonly name: string }[];
 }
 
@@ -24,7 +25,7 @@ export interface OrderRequest {
   readonly type: Side;
 }
 
-/** The constant fields of an order, as the service returns them. */
+/** An order's fields as the server reported them, for comparison with its other answers about that order. */
 export interface ReportedOrder {
   readonly number?: number;
   readonly name?: string;
@@ -37,18 +38,23 @@ export interface ReportedOrder {
 
 export interface Listing {
   readonly items: readonly ShownItem[];
-  /** Whether replies contain positions. */
+  /** Whether the server's replies report log positions (the `Bazaar-Position` header). */
   readonly positions: boolean;
   /** The request and reply for the first item that was not found, as text. */
   readonly firstMissing?: string | undefined;
 }
 
-/** The reason of a refusal with an HTML page. A web framework also sends such a page for a path that it does not know. */
+/**
+ * The refusal reason under which `shop` counts orders answered with an HTML error page. It is kept apart because such a
+ * page may only mean that the path is wrong.
+ */
 export const refusedWithPage = "with an HTML page";
 
 interface Reply {
   readonly facts: ReplyFacts;
-  /** The request and reply as text, if a dialect has taken the reply for "missing" or "refused". */
+  /**
+   * The raw request and reply, for messages. Set if another system's reply was interpreted as "missing" or "refused".
+   */
   readonly quoted?: string;
 }
 
@@ -58,7 +64,7 @@ export type ItemAnswer =
 
 export type SearchAnswer = Reply & {
   readonly items: readonly ShownItem[];
-  /** Whether the result is complete. */
+  /** Whether `items` has all matches, and not just a first page. */
   readonly complete: boolean;
 };
 
@@ -74,18 +80,24 @@ export interface Service {
   /** Used in messages: "the service", or the dialect's name. */
   readonly name: string;
   readonly counters: Readonly<ClientCounters>;
-  /** The allowed sides, as far as they are known. */
+  /** The order sides (buy, sell) that the API supports. The market may still refuse one of them. */
   readonly sides: readonly Side[];
   /** Maximum units of one order. */
   readonly quantityMax: number;
-  /** Whether an order can be retried under its key. If not, the outcome may stay unknown after a broken connection. */
+  /**
+   * Whether the API supports idempotency keys. Without them an order cannot be retried, so its outcome may stay unknown
+   * after a broken connection.
+   */
   readonly keyed: boolean;
   /** Whether a confirmation contains an order number. */
   readonly numbered: boolean;
   /** All items, or only those in `names` that exist. */
   list(names: readonly string[] | undefined): Promise<Listing>;
   item(name: string): Promise<ItemAnswer>;
-  /** Searches for similar items. The result includes the item itself. */
+  /**
+   * Searches for items like `item`, by topic or by name; the result must include `item`. `undefined` if the API has no
+   * search.
+   */
   readonly search: ((item: ShownItem) => Promise<SearchAnswer>) | undefined;
   order(request: OrderRequest, key: string): Promise<OrderAnswer>;
   /** Queries an order by its number. */
