@@ -3,7 +3,7 @@
  * before it sends a wrong answer. The supervisor then restarts it from the state on disk.
  */
 
-/** A broken invariant. Only the process's last error handler catches it, which logs it and exits. */
+/** Thrown when an invariant is broken. Only the process's top-level error handler catches it, logs it and exits. */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";
 }
@@ -18,7 +18,9 @@ export function unreachable(value: never): never {
   throw new AssertionError(`unreachable: ${JSON.stringify(value)}`);
 }
 
-/** Return `value`, which an invariant guarantees to be defined. `what` names it in the error. */
+/**
+ * Returns `value`, and throws an `AssertionError` if it is `undefined` or `null`. `what` names the value in the error.
+ */
 export function present<T>(value: T | undefined | null, what: string): T {
   if (value === undefined || value === null) throw new AssertionError(`missing: ${what}`);
   return value;

@@ -1,6 +1,6 @@
 /**
- * The first integer in [from, to) for which `isLater` is true; `to` if there is none. `isLater` must also be true for
- * all integers after that one.
+ * Binary search: returns the first integer in [from, to) for which `isLater` is true, or `to` if there is none. Once
+ * `isLater` is true for an integer, it must be true for all greater ones.
  */
 export function firstIndexWhere(from: number, to: number, isLater: (index: number) => boolean): number {
   let [low, high] = [from, to];

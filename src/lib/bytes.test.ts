@@ -37,7 +37,7 @@ function read(reader: ByteReader, { kind }: Item): string | number | Uint8Array 
   }
 }
 
-test("all written values are read back, also from a writer that has grown and is reused", () => {
+test("ByteReader reads back every value that a ByteWriter wrote, even after the writer has grown and been reset", () => {
   const writer = new ByteWriter(4);
   fc.assert(
     fc.property(fc.array(item), (items) => {
@@ -51,7 +51,7 @@ test("all written values are read back, also from a writer that has grown and is
   );
 });
 
-test("truncated input throws DecodeError, and nothing beyond the given end is read", () => {
+test("ByteReader throws DecodeError on truncated input instead of reading past the end", () => {
   fc.assert(
     fc.property(item, (each) => {
       const writer = new ByteWriter();
@@ -64,7 +64,7 @@ test("truncated input throws DecodeError, and nothing beyond the given end is re
   );
 });
 
-test("a varint takes one byte per seven bits, at every boundary up to 2^53 − 1", () => {
+test("a varint is encoded in one byte per seven bits, for values up to 2^53 − 1", () => {
   const borders: [value: number, bytes: number][] = [[Number.MAX_SAFE_INTEGER, 8]];
   for (let bytes = 1; bytes <= 7; bytes++)
     borders.push([2 ** (7 * bytes) - 1, bytes], [2 ** (7 * bytes), bytes + 1]);
@@ -77,7 +77,7 @@ test("a varint takes one byte per seven bits, at every boundary up to 2^53 − 1
   }
 });
 
-test("a varint above 2^53 − 1, or longer than eight bytes, is refused", () => {
+test("reading a varint above 2^53 − 1, or longer than eight bytes, throws DecodeError", () => {
   const above = [0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x10];
   const long = [0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x00];
   for (const bytes of [above, long]) {
@@ -85,12 +85,12 @@ test("a varint above 2^53 − 1, or longer than eight bytes, is refused", () => 
   }
 });
 
-test("invalid UTF-8 is refused, and so are unread bytes at the end", () => {
+test("ByteReader throws DecodeError for invalid UTF-8, and for bytes left unread at the end", () => {
   assert.throws(() => new ByteReader(new Uint8Array([2, 0xc3, 0x28])).string(), DecodeError);
   assert.throws(() => new ByteReader(new Uint8Array([1])).end(), DecodeError);
 });
 
-test("a length can be filled in afterwards", () => {
+test("patchU32 overwrites four bytes written earlier, without changing the bytes around them", () => {
   const writer = new ByteWriter(1);
   writer.u8(9);
   writer.u32(0);
@@ -100,7 +100,7 @@ test("a length can be filled in afterwards", () => {
   assert.deepEqual([reader.u8(), reader.u32(), reader.string()], [9, 0xfedc_ba98, "behind it"]);
 });
 
-test("a writer appends a short or long byte range of another writer", () => {
+test("a ByteWriter can append any byte range of another ByteWriter", () => {
   const content = fc.uint8Array({ maxLength: 300, size: "max" });
   fc.assert(
     fc.property(content, fc.nat(), fc.nat(), (bytes, a, b) => {

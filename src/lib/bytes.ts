@@ -9,16 +9,19 @@
 import type { Hash128 } from "./hash128.ts";
 import { hash128 } from "./hash128.ts";
 
-/** Longer texts are decoded faster by `TextDecoder`. */
+/** Strings up to this length are decoded by hand. For longer ones, `TextDecoder` is faster. */
 const shortTextBytes = 48;
-/** A reused array of each length, because V8 passes a whole array of small integers as arguments quickly. */
+/**
+ * Scratch arrays for `decodeShortAscii`, one per string length. V8 is fast at spreading a whole array of small integers
+ * into arguments.
+ */
 const characterCodes = Array.from({ length: shortTextBytes + 1 }, (_, length) =>
   Array.from({ length }, () => 0),
 );
 
 /**
- * The string for at most `shortTextBytes` bytes; `undefined` if they are not ASCII. It is created in one call: V8 keeps
- * a string that is concatenated from characters at ten times its size until it is first searched.
+ * Decodes up to `shortTextBytes` bytes as ASCII, or returns `undefined` if they are not ASCII. The string is created in
+ * one call, because in V8 a string built character by character takes ten times the memory until it is first searched.
  */
 function decodeShortAscii(bytes: Uint8Array, start: number, length: number): string | undefined {
   const codes = characterCodes[length] as number[];
@@ -31,8 +34,8 @@ function decodeShortAscii(bytes: Uint8Array, start: number, length: number): str
 }
 
 /**
- * The bytes do not match the expected format. Code that reads from a peer or a disk converts this to a failure of its
- * own.
+ * Thrown when bytes do not match the expected format. Code that reads from a peer or a disk catches it and reports a
+ * more specific error.
  */
 export class DecodeError extends Error {
   override readonly name = "DecodeError";
@@ -45,8 +48,8 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * A growing buffer. `finish` returns its contents without a copy and continues with a new buffer, so a writer can be
- * reused for ever.
+ * Writes binary values into a buffer that grows as needed. `finish` returns the contents without copying them and
+ * starts a new buffer, so a writer can be reused indefinitely.
  */
 export class ByteWriter {
   #bytes: Uint8Array;
@@ -88,7 +91,7 @@ export class ByteWriter {
 
   /** Appends a non-negative safe integer as 1 to 8 bytes. */
   varint(value: number): void {
-    // Most values take one byte. This method is small enough for V8 to inline it.
+    // Fast path for one-byte values, the common case. It keeps this method small enough for V8 to inline.
     if (value < 0x80 && this.#length < this.#bytes.length) this.#bytes[this.#length++] = value;
     else this.#longVarint(value);
   }
@@ -99,8 +102,8 @@ export class ByteWriter {
     let at = this.#length;
     let rest: number;
     if (value >= 0x1000_0000) {
-      // Above 31 bits JavaScript calculates with doubles, whose remainders are slow. So divide once and continue
-      // with small integers.
+      // Above 31 bits JavaScript calculates with doubles, for which the modulo operation is slow. So split the value
+      // into two small integers with one division.
       const high = Math.floor(value / 0x1000_0000);
       const low = (value - high * 0x1000_0000) | 0;
       bytes[at++] = low | 0x80;
@@ -143,7 +146,8 @@ export class ByteWriter {
   }
 
   string(text: string): void {
-    // Names are short and mostly ASCII. Their length in bytes is then known in advance, and no encoder is needed.
+    // Fast path for short ASCII strings, such as most names: their length in bytes is known in advance, and no encoder
+    // is needed.
     if (text.length < 0x80) {
       this.#reserve(1 + text.length);
       const bytes = this.#bytes;
@@ -168,7 +172,7 @@ export class ByteWriter {
     this.#view.setUint32(offset, value, true);
   }
 
-  /** The written bytes, which the caller owns. The writer continues with a new buffer. */
+  /** Returns the written bytes, which the caller may keep. The writer continues with a new, empty buffer. */
   finish(): Uint8Array {
     const written = this.#bytes.subarray(0, this.#length);
     this.#bytes = new Uint8Array(this.#initial);
@@ -229,7 +233,7 @@ export class ByteReader {
     }
   }
 
-  /** Skips the next `count` bytes if all have this value. */
+  /** Skips the next `count` bytes if they all equal `value`. Returns whether it skipped them. */
   skipIf(value: number, count = 1): boolean {
     const end = this.#offset + count;
     if (end > this.#end) return false;
@@ -258,7 +262,7 @@ export class ByteReader {
   }
 
   varint(): number {
-    // Up to 28 bits, V8 calculates with small integers, and stores them in objects without allocating.
+    // Fast path for values of up to 28 bits: V8 treats them as small integers, which need no heap allocation.
     const bytes = this.#bytes;
     for (let at = this.#offset, shift = 0, value = 0; at < this.#end && shift < 28; shift += 7) {
       const byte = bytes[at++] as number;

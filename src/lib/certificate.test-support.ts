@@ -8,7 +8,10 @@ import type { TestContext } from "node:test";
 export const skipWithoutOpenssl =
   spawnSync("openssl", ["version"]).status !== 0 && "openssl is not installed";
 
-/** The files of a self-signed certificate for `name`, which are removed after the test. */
+/**
+ * Creates a self-signed certificate for the host `name`, and returns the paths of its files. They are removed after the
+ * test.
+ */
 export function makeCertificate(
   t: TestContext,
   name = "localhost",

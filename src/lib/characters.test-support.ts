@@ -1,6 +1,6 @@
 /**
- * Characters for generated texts. fast-check's `unit: "binary"` generates the same ones, but first builds a table of
- * all 1.1 million, which takes more than a second in each test file.
+ * A generator of Unicode characters for property tests. fast-check's `unit: "binary"` generates the same characters,
+ * but first builds a table of all 1.1 million, which takes more than a second in each test file.
  */
 import fc from "fast-check";
 

@@ -81,7 +81,7 @@ for (const [what, codec, bytes] of [
   ["an unknown member of a union", event, [6]],
   ["the later form of a member without a later field", event, [8, 0, 5, 3, 0]],
 ] as [string, Codec<unknown>, number[]][]) {
-  test(`reading refuses ${what}`, () => {
+  test(`decoding throws DecodeError for ${what}`, () => {
     assert.throws(() => codec.read(new ByteReader(Uint8Array.from(bytes))), DecodeError);
   });
 }

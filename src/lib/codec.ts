@@ -1,9 +1,11 @@
 /**
- * Binary encodings, described once for writing and reading. A description consists of the codecs below, such as
- * `record("an item", { id: varint(), name: string, title: optional(1, string) })`. The value's type follows from it.
+ * Composable binary codecs: each encoding is declared once, and serves for both writing and reading. An example is
+ * `record("an item", { id: varint(), name: string, title: optional(1, string) })`. The value's TypeScript type is
+ * inferred from the codec.
  *
- * An encoding never changes, because it is on disk or sent to older programs. A record that has flags can gain optional
- * fields behind unused ones. Leave the flag 128 free: it announces a second byte, with the flags 256 to 32768.
+ * A record may begin with a byte of flag bits, which tell, for example, which optional fields are present. An existing
+ * encoding must never change, because it is stored on disk or sent to older programs. But a record with a flag byte can
+ * gain optional fields by using free bits. Leave bit 128 free: it announces a second flag byte, with bits 256 to 32768.
  */
 import { assert } from "./assert.ts";
 import { type ByteReader, type ByteWriter, DecodeError } from "./bytes.ts";
@@ -13,18 +15,18 @@ export interface Codec<T> {
   /** Decodes a value, or throws `DecodeError`. `flags` is the flag byte of the enclosing record. */
   read(reader: ByteReader, flags?: number): T;
   /**
-   * A codec may store a part of its value in the first byte of the record. `flags` are the bits that it uses, and
-   * `flagsOf` gives those that are set for a value.
+   * A codec may store part of its value, such as a sign, in the flag byte of the enclosing record. `flags` is the mask
+   * of the bits that it uses. `flagsOf` returns the bits to set for a given value.
    */
   readonly flags?: number;
   flagsOf?(value: T): number;
   /** The column type of the value, if it fits into one column of a table. */
   readonly type?: "integer" | "text" | "boolean" | "bytes" | "hash";
-  /** The fields of a record. */
+  /** For a record codec: the codecs of its fields. */
   readonly fields?: AnyFields;
 }
 
-/** The type that a codec describes. */
+/** The type of the values that the codec `C` encodes and decodes. */
 export type Described<C> = C extends Codec<infer T> ? T : never;
 
 /** The codec of a field that may be absent. */
@@ -76,7 +78,8 @@ export function choice<const T extends string | boolean>(values: readonly T[]): 
     write: (writer, value) => writer.u8(values.indexOf(value)),
     read(reader) {
       const index = reader.u8();
-      if (index >= values.length) throw new DecodeError(`value ${index} of ${values.length}`);
+      if (index >= values.length)
+        throw new DecodeError(`index ${index} is out of range for a choice of ${values.length} values`);
       return values[index] as T;
     },
   };
@@ -98,7 +101,10 @@ export function checked<T>(codec: Codec<T>, problem: (value: T) => string | unde
   };
 }
 
-/** A number whose sign is the flag `bit`. A negative zero is refused, so that each number has one encoding. */
+/**
+ * A signed integer whose sign is stored in `bit` of the enclosing record's flag byte. Decoding refuses a negative zero,
+ * so that each number has only one encoding.
+ */
 export function signed(bit: number): Codec<number> {
   return {
     type: "integer",
@@ -108,7 +114,7 @@ export function signed(bit: number): Codec<number> {
     read(reader, flags = 0) {
       const size = reader.varint();
       if ((flags & bit) === 0) return size;
-      if (size === 0) throw new DecodeError("a negative zero");
+      if (size === 0) throw new DecodeError("a signed number is a negative zero, which is not allowed");
       return -size;
     },
   };
@@ -119,7 +125,7 @@ export function constant<const T>(value: T): Codec<T> {
   return { write() {}, read: () => value };
 }
 
-/** One of two values, stored as the flag `bit`. */
+/** One of two values, stored in `bit` of the enclosing record's flag byte. */
 export function either<const T extends string | boolean>(bit: number, unset: T, set: T): Codec<T> {
   return {
     type: typeOf(set),
@@ -132,7 +138,7 @@ export function either<const T extends string | boolean>(bit: number, unset: T, 
 
 export const flag = (bit: number): Codec<boolean> => either(bit, false, true);
 
-/** An optional field whose presence is stored as the flag `bit`. */
+/** An optional field whose presence is stored in `bit` of the enclosing record's flag byte. */
 export function optional<T>(bit: number, codec: Codec<T>): OptionalCodec<T> {
   const present: Codec<T | undefined> = codec;
   assert((bit & (codec.flags ?? 0)) === 0, `an optional field and its value both use the flag ${bit}`);
@@ -200,8 +206,8 @@ export function list<T>(
     },
     read(reader) {
       const count = length.read(reader);
-      // A list that cannot be empty starts as a one-element array, because V8 reserves much more space when an empty
-      // array grows.
+      // If the list cannot be empty, start with a one-element array. That saves memory, because V8 reserves much spare
+      // capacity when an empty array grows.
       const values = low === 0 ? [] : [codec.read(reader)];
       while (values.length < count) values.push(codec.read(reader));
       return values;
@@ -210,8 +216,9 @@ export function list<T>(
 }
 
 /**
- * A list of 1 to `high` values whose type gained fields after a release. If no value uses the new fields, the list is
- * encoded as before, with the codec `plain`. Otherwise it begins with a 0, which the old encoding never does.
+ * A list of 1 to `high` values whose type gained fields after a release. If no value uses the new fields, the list
+ * keeps its old encoding, with the codec `plain`. Otherwise it is encoded with `extended` after a zero byte, with which
+ * the old encoding never begins.
  */
 export function extendedList<T>(
   plain: Codec<NoInfer<T>>,
@@ -234,7 +241,7 @@ export function extendedList<T>(
   };
 }
 
-/** A value or `null`. Telling them apart takes one extra byte. */
+/** A value or `null`, preceded by one byte that says which of the two it is. */
 export function nullable<T>(codec: Codec<T>): Codec<T | null> {
   return {
     write(writer, value) {
@@ -262,7 +269,10 @@ export type RecordOf<F> = Flat<
   }
 >;
 
-/** The fields of a type that is declared elsewhere. `satisfies Fields<T>` finds any that is missing. */
+/**
+ * The field codecs needed to encode an existing type `T`. With `satisfies Fields<T>`, the compiler reports a field that
+ * has no codec.
+ */
 export type Fields<T> = {
   readonly [Name in keyof T]-?: object extends Pick<T, Name>
     ? OptionalCodec<Exclude<T[Name], undefined>>
@@ -270,18 +280,18 @@ export type Fields<T> = {
 };
 
 /**
- * Creates a codec from source text that calls `codec0`, `codec1` and so on.
+ * Compiles a codec from JavaScript source text, which refers to the elements of `codecs` as `codec0`, `codec1` and so
+ * on.
  *
- * V8 optimises each place in the source for the types that it has seen there. So code that is generated for one
- * record is as fast as code that was written for it by hand. A loop over the fields of all records takes three times
- * as long.
+ * V8 optimises each call site for the types that it has seen there. So code generated for one record type is as fast as
+ * hand-written code. A generic loop over the fields, shared by all record types, takes three times as long.
  */
 function compileCodec<T>(codecs: readonly Codec<unknown>[], source: string, helpers: object): Codec<T> {
   const names = [...codecs.map((_, i) => `codec${i}`), ...Object.keys(helpers)];
   return new Function(...names, `return { ${source} };`)(...codecs, ...Object.values(helpers));
 }
 
-/** In a record that has flags above 128, this flag announces a second byte of flags. */
+/** In a record that uses flag bits above 128, this bit of the first flag byte means that a second flag byte follows. */
 const secondFlagByteBit = 128;
 
 function writeWideFlags(writer: ByteWriter, flags: number): void {
@@ -297,7 +307,10 @@ function readWideFlags(reader: ByteReader): number {
   return (high << 8) | (low - secondFlagByteBit);
 }
 
-/** All flags of a record's fields. Asserts that they fit together. */
+/**
+ * Returns the mask of all flag bits that a record's fields use. Throws if two fields share a bit, or if a bit is not
+ * available.
+ */
 function flagsUsedBy(what: string, fields: AnyFields): number {
   let known = 0;
   for (const [name, { flags = 0 }] of Object.entries(fields)) {
@@ -313,7 +326,7 @@ function flagsUsedBy(what: string, fields: AnyFields): number {
   return known;
 }
 
-/** An object. If any of its fields uses flags, they are combined in a first byte. */
+/** The codec of an object with the given fields. If any field uses flag bits, the encoding begins with a flag byte. */
 export function record<F extends AnyFields>(what: string, fields: F): Codec<RecordOf<F>> {
   const codecs = Object.values(fields);
   const known = flagsUsedBy(what, fields);
@@ -332,7 +345,7 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
   for (const [i, { flags = 0, isOptional }] of codecs.entries()) {
     const name = names[i];
     const [codec, value, field] = [`codec${i}`, `value.${name}`, `field${i}`];
-    // An optional field without a flag is encoded even if its value is absent.
+    // An optional field without a flag bit encodes its own absence, so its codec is always called.
     const hasFlag = isOptional && flags !== 0;
     const present = hasFlag ? `${value} !== undefined && ` : "";
     if (flags !== 0) flagsOf.push(`(${present}${codec}.flagsOf(${value}))`);
@@ -364,8 +377,9 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
 }
 
 /**
- * Adds optional fields to a released record that has no free flag. A value that has any of them begins with `zeros`
- * zero bytes, with which no encoding of `base` may begin. The encoding of other values does not change.
+ * Adds optional fields to a released record codec that has no free flag bit. A value with any of the new fields is
+ * prefixed with `zeros` zero bytes. No encoding of `base` may begin with that prefix. Values without the new fields
+ * keep their old encoding.
  */
 export function extendedRecord<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
   base: Codec<T>,
@@ -387,7 +401,7 @@ export function extendedRecord<T extends object, F extends Readonly<Record<strin
     read(reader) {
       if (!reader.skipIf(0, ${zeros})) return codec0.read(reader);
       const value = codec1.read(reader);
-      if (!(${isExtended})) throw new DecodeError("an empty extension");
+      if (!(${isExtended})) throw new DecodeError("a record uses the extended encoding, but has none of the added fields");
       return Object.assign(codec0.read(reader), value);
     },
     fields`,
@@ -395,7 +409,10 @@ export function extendedRecord<T extends object, F extends Readonly<Record<strin
   );
 }
 
-/** One of several types, each with its own first byte. `codeOf` gives that byte for a value. */
+/**
+ * The codec of a value that has one of several types, identified by the first byte of the encoding. `codeOf` returns
+ * that byte for a value.
+ */
 export function variants<T>(
   what: string,
   codeOf: (value: T) => number | undefined,
@@ -431,13 +448,15 @@ export interface Member<T> {
   /** The first byte of the member's encoding. */
   readonly code: number;
   readonly codec: Codec<T>;
-  /** An alternative encoding with its own first byte, which some of the member's values use. */
+  /**
+   * A second encoding, with a different first byte, for the values for which `applies` is true. See `extendedMember`.
+   */
   readonly other?: { readonly code: number; readonly codec: Codec<T>; applies(value: T): boolean };
 }
 
 /**
- * Creates a `record` codec whose code is generated on first use. Unions have hundreds of members, of which most threads
- * use few, and generating all would take a sixth of each start.
+ * Creates a `record` codec whose code is generated on first use. Unions have hundreds of members, and most threads use
+ * only a few. Generating all of them would take a sixth of the startup time.
  */
 function lazyRecord<F extends AnyFields>(what: string, fields: F): Codec<RecordOf<F>> {
   flagsUsedBy(what, fields);
@@ -446,8 +465,8 @@ function lazyRecord<F extends AnyFields>(what: string, fields: F): Codec<RecordO
     generated ??= Object.assign(codec, record(what, fields));
     return generated;
   };
-  // If `fields` came last, this object would share its hidden class with all record codecs. Replacing its methods would
-  // then stop V8 from treating the methods of those codecs as constants.
+  // `fields` must come first. Otherwise this object would share its V8 hidden class with all record codecs, and
+  // replacing its methods would stop V8 from treating their methods as constants.
   const codec: Codec<RecordOf<F>> = {
     fields,
     write: (writer, value) => load().write(writer, value),
@@ -469,7 +488,9 @@ export function member<const Tag extends string, const Name extends string, F ex
 /** The value type of one or more members of a union. */
 export type ValueOf<M> = M extends { readonly codec: Codec<infer T> } ? T : never;
 
-/** A tagged union, encoded as the member's code and then its value. The same member may be listed twice. */
+/**
+ * The codec of a tagged union: writes the member's code byte, and then its value. Duplicates in `members` are ignored.
+ */
 export function union<M extends Member<unknown>>(
   what: string,
   nameOf: (value: ValueOf<M>) => string,
@@ -497,8 +518,9 @@ export function union<M extends Member<unknown>>(
 }
 
 /**
- * Adds optional fields to a member that has no flag left, or no flags at all. A value that has any of them gets the
- * first byte `code`, and the new fields follow as a separate record. The encoding of other values does not change.
+ * Adds optional fields to a union member that has no free flag bit, or no flag byte. A value with any of the new fields
+ * is encoded with `code` as its first byte, and the new fields follow the old ones as a separate record. Values without
+ * the new fields keep their old encoding.
  */
 export function extendedMember<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
   base: Member<T>,

@@ -8,7 +8,10 @@ const depth = process.env.BAZAAR_TEST_DEPTH;
 
 export const isQuick = depth === "quick";
 
-/** The size of a test at the depth of this run: its number of seeds or rows, or its list of cases. */
+/**
+ * Chooses a test's size (such as its number of seeds, or its list of cases) according to whether this is a quick,
+ * standard or full test run.
+ */
 export function byDepth<Size>(quick: Size, standard: Size, full: Size = standard): Size {
   if (isQuick) return quick;
   return depth === "full" ? full : standard;
@@ -19,5 +22,5 @@ export const longTest: (name: string, body: (t: TestContext) => void | Promise<v
   ? () => {}
   : test;
 
-/** Declares a costly variant of a test whose behaviour is covered elsewhere. Only `npm run prove` runs it. */
+/** Declares a slow variant of a test, for behaviour that other tests also check. Only `npm run prove` runs it. */
 export const fullTest: typeof longTest = depth === "full" ? test : () => {};

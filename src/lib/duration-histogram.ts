@@ -1,11 +1,11 @@
 /**
- * A histogram of durations with fixed buckets, as in Prometheus. Recording a duration takes some 20 ns, so even the
+ * A histogram of durations with fixed buckets, as in Prometheus. Recording a duration takes about 20 ns, so even the
  * fastest operations can be measured. (The load generator `shopper` uses finer histograms, for exact percentiles.)
  */
 
 /**
- * Upper bounds of the buckets in seconds, from a cached reply to an order's deadline. A further bucket counts longer
- * durations.
+ * Upper bounds of the buckets, in seconds. They range from the time of a cached reply to the timeout of an order. One
+ * extra bucket counts longer durations.
  */
 export const durationBounds: readonly number[] = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,

@@ -1,6 +1,6 @@
 /**
- * The description of a kind of event, which `watch` shows and the supervisor logs. The event's fields are inferred from
- * the parameter of its `text` function. Texts are for readers who see a replicated system at work for the first time.
+ * Declares kinds of events, which `bazaar watch` prints and the supervisor logs. An event's fields are inferred from
+ * the parameter of its `text` function. Write the texts for readers who have never watched a replicated system before.
  */
 
 type Tone = "good" | "bad" | "notable" | "quiet";
@@ -9,7 +9,7 @@ type Level = "info" | "warn" | "error";
 export interface EventKind<Fields = never> {
   /** The topic by which `watch --only` selects the event. */
   readonly topic: string;
-  /** The tone of the event, which decides its colour. */
+  /** Classifies the event as good, bad, notable or quiet, which decides its colour. */
   tone(event: Fields): Tone;
   /** The description of the event, printed after the name of the process. */
   text(event: Fields): string;

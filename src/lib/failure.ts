@@ -1,7 +1,7 @@
 /**
- * Operating failures: errors that occur although nobody made a mistake. The table says for each whether the request
- * certainly had no effect (*definite*: retry freely) or may have had one (*indefinite*: retry only with the same
- * key). api/http/request/problem.ts says what clients are told.
+ * Operating failures are errors caused by the environment, not by a bug or a bad request. For each, the table below
+ * says whether the request certainly had no effect (*definite*: safe to retry) or may have had one (*indefinite*: retry
+ * only with the same idempotency key). api/http/request/problem.ts turns them into HTTP errors.
  */
 
 interface FailureFacts {
@@ -9,11 +9,14 @@ interface FailureFacts {
 }
 
 export const failures = {
-  /** No majority, no leader, or a full queue. The request was refused before it was appended. */
+  /**
+   * The request was refused before it was appended to the log, because there is no majority, no leader, or a queue is
+   * full.
+   */
   unavailable: { definite: true },
   /** This replica is not the leader. It appended nothing. */
   "not-leader": { definite: true },
-  /** The request was appended, or may have been, and its outcome was not known in time. */
+  /** The request may have been appended to the log, but its outcome was not known before the deadline. */
   "outcome-unknown": { definite: false },
   /** The disk failed or is full. */
   storage: { definite: false },
@@ -42,7 +45,10 @@ export function systemCode(error: unknown): string | undefined {
   return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : undefined;
 }
 
-/** Handles the rejection of work that is optional or will be repeated. Programmer errors are thrown again. */
+/**
+ * A `catch` handler for work that is optional or will be retried: ignores an `OperatingFailure`, and rethrows any other
+ * error.
+ */
 export function ignoreOperatingFailure(error: unknown): void {
   if (!(error instanceof OperatingFailure)) throw error;
 }

@@ -9,7 +9,8 @@ function write(writer: ByteWriter, hash: Hash128): void {
 }
 
 test("hash128 matches SMHasher's verification value for MurmurHash3 x86_128", () => {
-  // SMHasher hashes the keys of 0 to 255 bytes 0, 1, 2… under the seeds 256 to 1, and then all their hashes.
+  // SMHasher's test hashes the inputs [], [0], [0, 1] and so on up to 255 bytes, with the seeds 256 down to 1. It then
+  // hashes the concatenated results.
   const key = Uint8Array.from({ length: 256 }, (_, i) => i);
   const hashes = new ByteWriter();
   for (let length = 0; length < 256; length++) {
@@ -27,7 +28,7 @@ const hash: fc.Arbitrary<Hash128> = fc.tuple(word, word, word, word);
 
 const big = (of: Hash128): bigint => BigInt(`0x${formatHash(of)}`);
 
-test("hashes are summed modulo 2^128 and can be subtracted in any order", () => {
+test("HashSum adds and subtracts hashes modulo 2^128, so removing all added hashes restores the initial sum", () => {
   fc.assert(
     fc.property(hash, fc.array(hash, { maxLength: 8 }), (start, hashes) => {
       const sum = new HashSum(start);
@@ -47,7 +48,7 @@ test("hashes are summed modulo 2^128 and can be subtracted in any order", () => 
   );
 });
 
-test("a formatted hash is parsed as the same hash, and other texts are refused", () => {
+test("parseHash reverses formatHash, and returns undefined for text that is not 32 hexadecimal digits", () => {
   fc.assert(fc.property(hash, (each) => assert.deepEqual(parseHash(formatHash(each)), each)));
   assert.equal(formatHash([1, 2, 3, 0xffff_ffff]), "ffffffff000000030000000200000001");
   const bad = ["", "0".repeat(31), "0".repeat(33), "G".repeat(32), `${"0".repeat(31)}\n`];

@@ -1,10 +1,12 @@
 /**
  * A 128-bit hash, and sums of such hashes modulo 2^128.
  *
- * The hash is MurmurHash3 x86_128 (Austin Appleby, public domain). It is not cryptographically secure. It is used to
- * compare replicas of the same operator, and to tell two requests of one client apart. It must be fast, because
- * `apply` computes it for every row. The order of the summands does not matter, and a hash can be subtracted again.
- * So a changed row costs one subtraction and one addition.
+ * The hash is MurmurHash3 x86_128 (Austin Appleby, public domain). It is not cryptographically secure. It is only used
+ * to compare one operator's replicas with each other, and to tell two requests of one client apart. It must be fast,
+ * because applying a log entry hashes every changed row.
+ *
+ * A sum of hashes does not depend on their order, and a hash can be subtracted again. So updating the sum for a changed
+ * row takes one subtraction and one addition.
  */
 
 /** Four 32-bit words, least significant first. */
@@ -24,7 +26,7 @@ const c2 = 0xab0e9789;
 const c3 = 0x38b34ae5;
 const c4 = 0xa1e38b93;
 
-/** Four bytes from `at`, little-endian. */
+/** Reads a little-endian 32-bit integer at the offset `at`. */
 function readWord(bytes: Uint8Array, at: number): number {
   return (
     (bytes[at] as number) |
@@ -34,7 +36,7 @@ function readWord(bytes: Uint8Array, at: number): number {
   );
 }
 
-/** Up to three bytes from `at` to `end`, little-endian. */
+/** Reads the bytes from the offset `at` up to `end` (at most three) as a little-endian integer. */
 function readPartialWord(bytes: Uint8Array, at: number, end: number): number {
   let bits = 0;
   for (let i = end - 1; i >= at; i--) bits = (bits << 8) | (bytes[i] as number);
@@ -99,17 +101,20 @@ export function hash128(bytes: Uint8Array, seed = 0, length = bytes.length): Has
   return [h1 >>> 0, h2 >>> 0, h3 >>> 0, h4 >>> 0];
 }
 
-/** Four hexadecimal digits. */
+/** Formats a 16-bit integer as four hexadecimal digits. */
 function formatHalfWord(half: number): string {
   return (half + 0x1_0000).toString(16).slice(1);
 }
 
-/** Eight hexadecimal digits, formatted in halves because V8 formats only integers below 2^30 fast. */
+/**
+ * Formats a 32-bit integer as eight hexadecimal digits. It formats each half separately, because V8 is only fast at
+ * formatting integers below 2^30.
+ */
 function formatWord(word: number): string {
   return formatHalfWord(word >>> 16) + formatHalfWord(word & 0xffff);
 }
 
-/** 32 hexadecimal digits, most significant word first. */
+/** Formats a hash as 32 hexadecimal digits, most significant word first. */
 export function formatHash(hash: Hash128): string {
   return formatWord(hash[3]) + formatWord(hash[2]) + formatWord(hash[1]) + formatWord(hash[0]);
 }
@@ -127,7 +132,7 @@ export function equalHash(a: Hash128, b: Hash128): boolean {
 
 /** A running sum of hashes modulo 2^128. */
 export class HashSum {
-  /** A typed array, so that words above 31 bits do not become heap numbers. */
+  /** The sum, as four 32-bit words. In a typed array, V8 does not allocate values above 31 bits on the heap. */
   readonly #words = new Uint32Array(4);
 
   constructor(start: Hash128 = [0, 0, 0, 0]) {

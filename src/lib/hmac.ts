@@ -1,12 +1,13 @@
 /**
- * HMAC-SHA256 (RFC 2104) from two one-shot hashes over reused buffers. Node's `Hmac` object for each text costs more,
- * mostly in garbage collection, and a waiting buyer's request needs up to three HMACs.
+ * Computes HMAC-SHA256 (RFC 2104) with two one-shot hashes over reused buffers. Creating a Node `Hmac` object for each
+ * text is slower, mostly because of garbage collection. Speed matters because each request of a buyer in the waiting
+ * room needs up to three HMACs.
  */
 import { hash, timingSafeEqual } from "node:crypto";
 
 const blockBytes = 64;
 const digestBytes = 32;
-/** A longer text gets a buffer of its own. */
+/** Capacity of the reused input buffer. For a text that may not fit, a new buffer is allocated. */
 const textBytesMax = 1_024;
 
 /** Computes the HMAC of a text. The default encoding of the result is `hex`. */

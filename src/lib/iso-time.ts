@@ -1,6 +1,9 @@
-/** Times in ISO 8601, as people write them into requests and files. */
+/** Parses and formats the ISO 8601 times that appear in requests and files. */
 
-/** A day, a time of day and an offset. Databases and shops print a space for the `T`, and `+0100` or `+01`. */
+/**
+ * Matches a date, a time of day and a UTC offset. It also accepts what databases and shop platforms export: a space
+ * instead of the `T`, and offsets such as `+0100` or `+01`.
+ */
 const isoTimePattern =
   /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?) ?(?:Z|([+-]\d\d)(?::?(\d\d))?)$/i;
 

@@ -12,7 +12,7 @@ export class LineReader {
     this.#line = line;
   }
 
-  /** Consumes a chunk. Returns false if a line is longer than the limit: the caller must then close the stream. */
+  /** Consumes a chunk. Returns false if a line is longer than `bytesMax`. The caller must then close the stream. */
   push(chunk: Buffer): boolean {
     const parts = (this.#partial + this.#decoder.write(chunk)).split("\n");
     this.#partial = parts.pop() ?? "";

@@ -1,9 +1,13 @@
 /**
- * The wall-clock time that a market uses for timestamps and decisions. It is the machine's time, except in a market of
- * `bazaar/testing`, whose entry point installs a test clock. No flag or request can do that.
+ * The wall-clock time that a market uses for timestamps and decisions. It is the machine's time, except in test markets
+ * started through `bazaar/testing`, whose entry point installs an adjustable test clock. No flag or request can install
+ * that clock.
  */
 
-/** Commits `count` ticks. Resolves when the ticks and all work that became due have been applied. */
+/**
+ * Fast-forwards the market by committing `count` ticks (the log commands that each mark one second). Resolves when the
+ * ticks, and all work that became due, have been applied.
+ */
 export type SkipTicks = (count: number) => Promise<void>;
 
 export interface TestClock {
@@ -12,7 +16,7 @@ export interface TestClock {
   attach(skipTicks: SkipTicks): void;
 }
 
-/** The clock is global, because every bundle has its own copy of this module. */
+/** The test clock is stored on `globalThis`, because every JavaScript bundle has its own copy of this module. */
 const testClockKey = Symbol.for("bazaar.test-clock");
 
 export const testClock = (): TestClock | undefined => Reflect.get(globalThis, testClockKey);

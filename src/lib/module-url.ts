@@ -4,7 +4,8 @@
  */
 
 /**
- * The program's folder, which contains `bin/` and the documents. Compiled JavaScript is one level deeper, in `dist/`.
+ * Bazaar's installation folder, which contains `bin/` and the documentation. Compiled modules are one level deeper than
+ * source files, because they are in `dist/`.
  */
 export const programFolder = new URL(
   import.meta.url.endsWith(".js") ? "../../../" : "../../",

@@ -1,6 +1,9 @@
 /** Suggestions for misspelt words. */
 
-/** The number of insertions, deletions, substitutions and transpositions (optimal string alignment). */
+/**
+ * The minimum number of insertions, deletions, substitutions and transpositions that turn `a` into `b` (optimal string
+ * alignment distance).
+ */
 export function editDistance(a: string, b: string): number {
   let before: number[] = [];
   let previous = Array.from({ length: b.length + 1 }, (_, j) => j);
@@ -23,10 +26,12 @@ export function editDistance(a: string, b: string): number {
   return previous[b.length] ?? 0;
 }
 
-/** The most similar of `words`, or `undefined` if none is similar enough to suggest. */
+/**
+ * Returns the element of `words` that is most similar to `word`, or `undefined` if none is similar enough to suggest.
+ */
 export function nearest(word: string, words: readonly string[]): string | undefined {
   let best: string | undefined;
-  // Replacing the only character of a word leaves nothing in common with it.
+  // The distance must stay below the word's length. Otherwise any one-letter word would be suggested for any other.
   let bestDistance = Math.min(Math.max(1, Math.floor(word.length / 3)) + 0.5, word.length);
   for (const candidate of words) {
     const isPrefix = word.length >= 2 && candidate.startsWith(word);

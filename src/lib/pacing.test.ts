@@ -4,14 +4,17 @@ import { ChangeMonitor, Pacer, pacingLimits, pauseMsAfter, type UnfinishedWork }
 
 const { activeMs, contendedMs, slowMs, alwaysSlowMs, pauseFactor, pauseMsMax, patienceMs } = pacingLimits;
 
-/** Reports a change that ends at `nowMs`. Returns whether changes are contended then. */
+/**
+ * Reports to the monitor a write that took `tookMs` and ended at `nowMs`. Returns whether the monitor then sees
+ * contention.
+ */
 function change(changes: ChangeMonitor, nowMs: number, tookMs: number): boolean {
   changes.submitted(nowMs);
   changes.answered(nowMs, tookMs);
   return changes.isContended(nowMs);
 }
 
-test("one slow write starts contention, which ends when writes stop or stay fast for a while", () => {
+test("ChangeMonitor reports contention after one slow write, until writes stop or have been fast for 10 s", () => {
   const changes = new ChangeMonitor();
   assert.equal(changes.isContended(0), false);
   assert.deepEqual([change(changes, 0, 1), change(changes, 0, slowMs)], [false, true]);
@@ -19,7 +22,7 @@ test("one slow write starts contention, which ends when writes stop or stay fast
   assert.deepEqual([change(changes, contendedMs - 1, 1), change(changes, contendedMs, 1)], [true, false]);
 });
 
-test("consistently slow writes stop counting as contention once the faster baseline has expired", () => {
+test("when all writes stay equally slow, ChangeMonitor takes that latency as normal and stops reporting contention", () => {
   const { fastestRememberedMs: periodMs, slowFactor } = pacingLimits;
   const changes = new ChangeMonitor();
   const isSlow = (nowMs: number, tookMs: number): boolean => change(changes, nowMs, tookMs);
@@ -29,11 +32,11 @@ test("consistently slow writes stop counting as contention once the faster basel
   );
 });
 
-test("a very slow write counts as contention even without a faster baseline", () => {
+test("a write of 100 ms counts as contention, even if there is no faster write to compare it with", () => {
   assert.ok(change(new ChangeMonitor(), 0, alwaysSlowMs));
 });
 
-test("heavy background work counts as contention only while single writes are arriving", () => {
+test("heavy background work counts as contention only while individual orders or other writes are arriving", () => {
   const changes = new ChangeMonitor();
   changes.heavyWorkRuns(0);
   assert.equal(change(changes, 1, 1), false);
@@ -41,7 +44,7 @@ test("heavy background work counts as contention only while single writes are ar
   assert.equal(changes.isContended(2), true);
 });
 
-test("a step that was very long is followed by a bounded pause", () => {
+test("the pause after a step of background work is at most one second, however long the step took", () => {
   const changes = new ChangeMonitor();
   const pacer = new Pacer(changes, { concurrent: 4 });
   const endMs = 5_000;
@@ -56,7 +59,7 @@ test("a step that was very long is followed by a bounded pause", () => {
 });
 
 const withinMs = 8_000;
-/** One unit of work takes a millisecond. */
+/** A batch request with `work` units left to do. In these tests, one unit takes a millisecond. */
 const batch = (work: number, startedMs = 0): UnfinishedWork => ({
   work,
   startedMs,
@@ -75,8 +78,9 @@ const cases: readonly [string, number, readonly UnfinishedWork[], number][] = [
 ];
 
 for (const [name, nowMs, queue, factor] of cases)
-  test(`the pause after a step: ${name}`, () => assert.equal(pauseMsAfter(nowMs, 1, 1, queue), factor));
+  test(`the pause between steps of background work has the expected length in this case: ${name}`, () =>
+    assert.equal(pauseMsAfter(nowMs, 1, 1, queue), factor));
 
-test("the pause after a step does not exceed the spare time, even if little work remains", () => {
+test("the pause after a step never makes a nearly finished batch miss its target completion time", () => {
   assert.equal(pauseMsAfter(700, 700, 700, [batch(50)]), patienceMs - 700 - 50);
 });

@@ -1,61 +1,82 @@
 /**
- * Gives single changes (orders, cancellations, changes of items) priority over background work (batches, lists,
- * searches). The rule: **while single changes are contended, each kind of background work runs one step at a time, and
- * pauses after each step for a multiple of the step's duration.** At other times it runs at full speed. Pauses are
- * shortened if they would make work miss its deadline. Times are monotonic milliseconds.
+ * Gives single changes (individual orders, cancellations and item updates) priority over background work (batches,
+ * lists and searches). Single changes are *contended* if they keep arriving, and one was recently slow.
+ *
+ * **During contention, each kind of background work runs one step at a time, and pauses after each step for a multiple
+ * of the step's duration.** At other times it runs at full speed. Pauses are shortened if they would make work miss its
+ * deadline. Times are monotonic milliseconds.
  */
 
 export const pacingLimits = {
-  /** Changes are contended while the last one was submitted within `activeMs`, and one was slow within `contendedMs`. */
+  /**
+   * Background work is throttled only if a write was submitted within the last `activeMs`, and a write was slow within
+   * the last `contendedMs`.
+   */
   activeMs: 1_000,
-  /** How long contention lasts after a slow change. Each return to full speed slows a few changes; this keeps them below 1 %. */
+  /**
+   * How long background work stays throttled after a slow write. Each return to full speed delays a few writes. This
+   * duration keeps those below 1 % of all writes.
+   */
   contendedMs: 10_000,
   /**
-   * A change is slow if it takes `slowFactor` times as long as the fastest recent one, so a slow disk alone does not
-   * count. The threshold is at least `slowMs`, and at most `alwaysSlowMs`.
+   * A write counts as slow if it takes `slowFactor` times as long as the fastest recent write, so that a disk that is
+   * always slow does not trigger throttling. This threshold is clamped between `slowMs` and `alwaysSlowMs`.
    */
   slowFactor: 3,
   slowMs: 10,
   alwaysSlowMs: 100,
-  /** The duration of the fastest change is remembered for at least this long, and at most twice as long. */
+  /** The latency of the fastest write is remembered for at least this long, and at most twice as long. */
   fastestRememberedMs: 60_000,
-  /** The pause after a step, as a multiple of the step's duration. Each kind of work gets a ninth of the time. */
+  /**
+   * The pause after a step of background work, as a multiple of the step's duration. With 8, each kind of work runs for
+   * a ninth of the time.
+   */
   pauseFactor: 8,
-  /** The longest pause: a step may have been long only because it waited for a new leader. */
+  /**
+   * The upper limit on a pause. It is needed because a step may have taken long only because it waited for a new
+   * leader.
+   */
   pauseMsMax: 1_000,
   /**
-   * The duration assumed for a search. Its real duration is mostly spent waiting for a catalog to receive the newest
-   * change.
+   * The duration assumed for each search when its pause is calculated. The measured duration would mislead, because a
+   * search mostly waits for a catalog to receive the newest change.
    */
   searchStepMs: 1,
-  /** The pause between the steps of parsing a batch, and of sending its reply. These steps are not timed. */
+  /**
+   * A fixed pause between the steps of parsing a batch request and of sending its reply, because the duration of those
+   * steps is not measured.
+   */
   untimedPauseMs: 3,
   /**
-   * Pauses are shortened so that work ends within this time, because clients may retry after two seconds. This applies
-   * only if the work itself needs at most half of this time.
+   * Pauses are shortened so that a request ends within this time, because clients may retry after two seconds. This
+   * applies only if the request would need at most half of this time without pauses.
    */
   patienceMs: 1_500,
   /**
-   * Work that is too long for `patienceMs` is planned to end this long before its deadline, because later steps may be
-   * slower.
+   * A request that is too large to end within `patienceMs` is paced to end this long before its deadline, in case later
+   * steps are slower.
    */
   reserveMs: 2_000,
 } as const;
 
 /**
- * How a process that answers lists of items divides its time (protocol/reads/list-queue.ts). It cannot see a front-end's single
- * changes, so its share is fixed. Lists are a catalog's main work. A replica gives them a third of its time at most.
+ * How long a process works on item list queries at a time, and how long it then pauses (protocol/reads/list-queue.ts).
+ * These times are fixed, because catalogs and replicas cannot see the write latencies at a front-end. A catalog never
+ * pauses, because lists are its main work. A replica spends at most a third of its time on lists.
  */
 export const listSlices = {
   catalog: { sliceMs: 4, pauseMs: 0 },
   replica: { sliceMs: 2, pauseMs: 4 },
 } as const;
 
-/** Observes the single changes of a front-end, and says whether they are contended. */
+/**
+ * Tracks the latency of a front-end's individual writes (such as orders), and decides whether they are contended, in
+ * which case background work is throttled.
+ */
 export class ChangeMonitor {
   #submittedMs = Number.NEGATIVE_INFINITY;
   #slowMs = Number.NEGATIVE_INFINITY;
-  /** The shortest durations of a change in the current period and in the one before. */
+  /** The lowest write latency in the current period of `fastestRememberedMs`, and in the previous period. */
   #fastestMs = Number.POSITIVE_INFINITY;
   #earlierFastestMs = Number.POSITIVE_INFINITY;
   #periodEndMs = Number.NEGATIVE_INFINITY;
@@ -76,7 +97,10 @@ export class ChangeMonitor {
     if (tookMs >= alwaysSlowMs || tookMs >= Math.max(slowMs, slowFactor * fastestMs)) this.#slowMs = nowMs;
   }
 
-  /** Reports work that is known to slow down single changes. While changes are being submitted, it counts as a slow change. */
+  /**
+   * Reports that work is running which is known to slow down writes. If writes are being submitted, this has the same
+   * effect as a slow write.
+   */
   heavyWorkRuns(nowMs: number): void {
     if (nowMs - this.#submittedMs < pacingLimits.activeMs) this.#slowMs = nowMs;
   }
@@ -87,7 +111,7 @@ export class ChangeMonitor {
   }
 }
 
-/** Work that was requested at `startedMs`, and must be done by `deadlineMs`. */
+/** A background request that arrived at `startedMs`, still has `work` units to do, and must be done by `deadlineMs`. */
 export interface UnfinishedWork {
   readonly work: number;
   readonly startedMs: number;
@@ -95,8 +119,8 @@ export interface UnfinishedWork {
 }
 
 /**
- * How long to pause after a step that took `tookMs` for `stepWork`, so that all of `queue` still ends in time at that
- * speed. `queue` lists the work in execution order.
+ * Returns how long to pause after a step that did `stepWork` units in `tookMs`. The pause is short enough that, at this
+ * speed, every request in `queue` still ends in time. `queue` is in execution order.
  */
 export function pauseMsAfter(
   nowMs: number,
@@ -108,7 +132,10 @@ export function pauseMsAfter(
   let patient: number = pauseFactor;
   let inTime: number = pauseFactor;
   let neededMs = 0;
-  /** Spreads the spare time until `endMs` over the remaining steps, of which there is at least one. */
+  /**
+   * The largest pause factor with which the work so far still ends by `endMs`: the spare time divided by the working
+   * time (at least one step).
+   */
   const factorUntil = (endMs: number): number => (endMs - nowMs - neededMs) / Math.max(neededMs, tookMs);
   for (const { work, startedMs, deadlineMs } of queue) {
     neededMs += (work * tookMs) / stepWork;
@@ -119,13 +146,19 @@ export function pauseMsAfter(
   return Math.min(pauseMsMax, tookMs * (patient >= 1 ? patient : Math.max(0, inTime)));
 }
 
-/** A kind of background work. All its amounts are in one unit, which the caller chooses. */
+/**
+ * Describes a kind of background work for a `Pacer`. The caller chooses the unit in which work is counted, and must use
+ * it throughout.
+ */
 export interface PacedWork {
-  /** At full speed, steps start while less work than this is running. */
+  /**
+   * Limits concurrency while there is no throttling: a new step may start only if fewer than this many units of work
+   * are running.
+   */
   readonly concurrent: number;
   /** Set for steps that mostly wait: each step is assumed to take this long, and steps may overlap. */
   readonly assumedStepMs?: number;
-  /** The work that has deadlines, for `pauseMsAfter`. */
+  /** Returns the unfinished requests and their deadlines, so that `pauseMsAfter` can shorten pauses to meet them. */
   readonly unfinished?: (nowMs: number) => readonly UnfinishedWork[];
 }
 

@@ -4,7 +4,7 @@
  * exactly.
  */
 
-/** Uniform in [0, 1). */
+/** A generator of random numbers, uniformly distributed in [0, 1). */
 export type Random = () => number;
 
 /**

@@ -8,23 +8,26 @@ declare const brand: unique symbol;
 type Branded<Name extends string> = number & { readonly [brand]: Name };
 
 /**
- * The position of a command in the market, including refused ones. The first command has position 1; the empty market
- * is at 0.
+ * The sequence number of a command among all commands of the market, including refused ones. The first command has
+ * position 1; an empty market is at position 0.
  */
 export type Position = Branded<"Position">;
 /** The index of an entry in the replicated log, from 1; 0 is before the first. An entry contains several commands. */
 export type LogIndex = Branded<"LogIndex">;
 /** A Raft term, from 1; 0 is before the first election (Raft §5.1). */
 export type Term = Branded<"Term">;
-/** The number of an accepted order. Dense from 0: refused orders use no number. */
+/** The number of an accepted order. Numbers start at 0 and have no gaps, because refused orders get none. */
 export type OrderNumber = Branded<"OrderNumber">;
 /** An item's immutable id, from 1. */
 export type ItemId = Branded<"ItemId">;
 /** An order replica's id, from 1. The replica with the highest id is preferred as leader. */
 export type ReplicaId = Branded<"ReplicaId">;
-/** A front-end's session: the position of the command that opened it. */
+/** Identifies a front-end's session with the market. It is the position of the command that opened the session. */
 export type SessionId = Branded<"SessionId">;
-/** The market's only notion of time. The leader logs one tick per second of its monotonic clock. */
+/**
+ * A time in ticks, the only clock of the replicated state. The leader appends one tick command to the log per second of
+ * its monotonic clock.
+ */
 export type Ticks = Branded<"Ticks">;
 
 function brandedConstructor<T extends number>(name: string): (value: number) => T {

@@ -1,7 +1,10 @@
 /** Waiting with a time limit. */
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** Calls `look` until its result is good enough, or the time is over. Returns the last result in both cases. */
+/**
+ * Calls `look` every `everyMs` until `isEnough` accepts its result, or `withinMs` has passed. Returns the last result
+ * in both cases.
+ */
 export async function poll<T>(
   { withinMs, everyMs }: { readonly withinMs: number; readonly everyMs: number },
   look: () => T | Promise<T>,
@@ -15,7 +18,7 @@ export async function poll<T>(
   }
 }
 
-/** Returns the result of `work`, or the value `late` if the work takes longer than `ms`. The work is not cancelled. */
+/** Returns the result of `work`, or the string "late" if it takes longer than `ms`. The work is not cancelled. */
 export function within<T>(ms: number, work: Promise<T>): Promise<T | "late"> {
   const late = Promise.withResolvers<"late">();
   const timer = setTimeout(() => late.resolve("late"), ms);

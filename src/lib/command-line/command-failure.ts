@@ -8,7 +8,7 @@ export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 export class CommandFailure extends Error {
   override readonly name = "CommandFailure";
   readonly exitCode: ExitCode;
-  /** What the user can do about it, one sentence in each line. */
+  /** Advice on how to fix the failure, one sentence per line. */
   readonly advice: readonly string[];
 
   constructor(exitCode: ExitCode, message: string, advice: readonly string[] = []) {

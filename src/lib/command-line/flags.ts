@@ -1,4 +1,4 @@
-/** The kinds of flags that a subcommand can have. Each knows how to parse its value. */
+/** Constructors for each kind of command-line flag. Each flag has a function that parses its value. */
 
 import { nearest } from "../nearest.ts";
 import { usageFailure } from "./command-failure.ts";
@@ -17,9 +17,9 @@ export interface Flag<Value = unknown> {
   readonly range?: Range;
   /** The value if the flag is not given. */
   readonly default: Value;
-  /** How `config` shows a default that is an object. */
+  /** The text that `bazaar config` prints for the default value, if that value is an object. */
   readonly defaultText?: string;
-  /** Throws `CommandFailure` if the text is not a value of the flag `name`. */
+  /** Parses `text` as the value of the flag `name`. Throws `CommandFailure` if it is invalid. */
   readonly parse: (name: string, text: string) => Value;
 }
 
@@ -74,10 +74,13 @@ export function choice<const Choice extends string, Default extends Choice | und
   return { help, placeholder: choices.join("|"), default: byDefault as Default, parse };
 }
 
-/** The lowest and the highest value. */
+/** An inclusive range of numbers. */
 type Range = readonly [min: number, max: number];
 
-/** Makes a constructor of numeric flags. If a flag's placeholder ends with `|off`, the word `off` stands for 0. */
+/**
+ * Returns a function that declares integer or decimal flags. If a flag's placeholder ends with `|off`, the flag also
+ * accepts the word `off`, which means 0.
+ */
 function numericFlagFactory(kind: "an integer" | "a number") {
   return <Default extends number | undefined = undefined>(
     placeholder: string,
@@ -87,7 +90,7 @@ function numericFlagFactory(kind: "an integer" | "a number") {
   ): Flag<number | Default> => {
     const mayBeOff = placeholder.endsWith("|off");
     const parse = (name: string, given: string): number => {
-      // YAML reads `off` as false.
+      // Accept `false` too, because YAML turns an unquoted `off` into false.
       if (mayBeOff && (given === "off" || given === "false")) return 0;
       const value = /^-?\d+(\.\d+)?$/.test(given) ? Number(given) : Number.NaN;
       const isOfKind = kind === "a number" || Number.isSafeInteger(value);

@@ -1,4 +1,7 @@
-/** The names by which subcommands and the console address a group of processes, or the leader. */
+/**
+ * Names that subcommands and the console accept instead of a process name, to select the leader or a group of
+ * processes.
+ */
 
 export const processGroups = ["leader", "followers", "frontends", "catalogs", "all"] as const;
 

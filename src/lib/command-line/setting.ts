@@ -1,8 +1,9 @@
 /**
- * Settings: the flags of `up`, which the operator may also give as variables or in a file (cli/arguments/settings.ts).
+ * Settings are the flags of `bazaar up`. The operator may also set them in environment variables or in a file
+ * (cli/arguments/settings.ts).
  *
- * Every front-end gets the settings of features in its configuration. The name of such a setting is its key there. It never
- * changes, because a supervisor may start front-ends of an older or a newer version.
+ * The supervisor passes the settings of features to every front-end in a configuration object, keyed by setting name.
+ * These names must never change, because a supervisor may start front-ends of an older or a newer version.
  */
 import type { Flag, FlagValues } from "./flags.ts";
 
@@ -37,15 +38,20 @@ export const secretVariables: readonly string[] = [
   "AWS_SESSION_TOKEN",
 ];
 
-/** The variable that tells child processes from which file they may read the secret `name` again. */
+/**
+ * Returns the name of the environment variable that gives child processes the path of the file with the secret `name`,
+ * so that they can reload it.
+ */
 export const sourceFileVariable = (name: string): string => `${name}_SOURCE_FILE`;
 
 /** The placeholder that is shown instead of a secret. */
 export const secretPlaceholder = "(hidden)";
 
-/** A setting as `config` shows it. It contains no secret and no password. */
+/**
+ * A setting's effective value and its source, as `bazaar config` prints them. It contains no secret and no password.
+ */
 export interface SettingInForce {
-  /** A flag without its dashes, or a variable that has no flag. */
+  /** The flag's name without the dashes or, for a setting that has no flag, the name of its environment variable. */
   readonly name: string;
   /** The value, or `null` if the setting is not set. */
   readonly value: string | number | boolean | readonly string[] | null;

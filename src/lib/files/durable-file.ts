@@ -6,7 +6,10 @@ import { renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { syncDirectory } from "./sync-directory.ts";
 
-/** Writes a file durably. The file has `mode` from its creation, so that other users can never read a secret. */
+/**
+ * Writes a file atomically and durably. The permissions `mode` apply from the file's creation, so other users never get
+ * a chance to read a secret in it.
+ */
 export function writeDurably(path: string, content: string | Uint8Array, mode = 0o600): void {
   const temporary = `${path}.tmp`;
   writeFileSync(temporary, content, { mode, flush: true });

@@ -16,8 +16,7 @@ export function syncDirectory(dir: string): void {
 }
 
 /**
- * Create the directory and its parents, durably. Returns the directories that have a new entry, the outermost
- * first.
+ * Creates a directory and its missing parents, durably. Returns the parent of each created directory, outermost first.
  */
 export function makeDirectory(dir: string, mode?: number): readonly string[] {
   const missing: string[] = [];

@@ -3,8 +3,8 @@ import { internalHost, PortBlocks } from "./port-blocks.ts";
 const ports = new PortBlocks(Math.random);
 
 /**
- * A free port, for tests that must know the port before they listen on it. No market and no other test chooses it
- * until this process exits.
+ * Returns a free port, for tests that must know the port before they listen on it. The port stays reserved, so no
+ * market and no other test picks it until this process exits.
  */
 export function choosePort(): Promise<number> {
   return ports.choose(internalHost);

@@ -57,7 +57,7 @@ test("frames arrive complete and in order, however the bytes are split", async (
   }
 });
 
-test("a connection that announces a frame above the size limit is closed", async () => {
+test("a connection is closed when a received frame header declares a length above the size limit", async () => {
   const both = await pair();
   try {
     const header = Buffer.alloc(5);
@@ -70,7 +70,7 @@ test("a connection that announces a frame above the size limit is closed", async
   }
 });
 
-test("a frame above the size limit is never sent", async () => {
+test("sending a frame above the size limit throws", async () => {
   const both = await pair();
   try {
     const tooLarge = new Uint8Array(wireLimits.frameBytes + 1);

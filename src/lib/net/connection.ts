@@ -1,13 +1,13 @@
 /**
  * A framed TCP connection between two processes of a market.
  *
- * A frame consists of the length of its body (u32), its kind (u8) and its body. All frames that are sent in one
- * callback go out in one write, in the microtask after it. Callers that serve many sockets combine the requests of
- * one turn of the event loop themselves; waiting for the end of the turn here too would delay every hop by a whole
- * turn.
+ * A frame consists of the length of its body (u32), its kind (u8) and its body. All frames sent during one callback are
+ * combined into one socket write, in the following microtask. The write does not wait for the end of the event loop's
+ * turn. Callers that serve many sockets already batch their requests per turn, so waiting here too would add a whole
+ * turn to every hop.
  *
- * If the name of the peer is known, injected faults apply to the connection (link-faults.ts). Without faults, each
- * read and write costs only the check of one flag.
+ * Once the peer's name is known, injected network faults apply to the connection (link-faults.ts). Without faults, this
+ * feature costs one boolean check per read and write.
  */
 import type { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
@@ -41,9 +41,9 @@ export interface ConnectionEvents {
 }
 
 const headerBytes = 5;
-/** For a copy of up to this size, Node uses its buffer pool. */
+/** Writes up to this size are copied into a `Buffer`, which is cheap because Node takes small buffers from a pool. */
 const pooledBytes = 2_048;
-/** The limit for received data that injected faults hold back. Beyond it the socket is paused. */
+/** The socket is paused when an injected network fault holds back more than this many received bytes. */
 const heldReceivedBytes = 8 * 1024 * 1024;
 
 /** The queues that apply injected faults to a connection, one for each direction. */
@@ -57,7 +57,10 @@ export class Connection {
   readonly #events: ConnectionEvents;
   readonly #out = new ByteWriter(16 * 1024);
   #flushScheduled = false;
-  /** The chunks of an incomplete frame, their size, and the size of the complete frame. */
+  /**
+   * The chunks received so far of an incomplete frame. The next two fields are their total size, and the size of the
+   * complete frame.
+   */
   #partial: Buffer[] = [];
   #partialBytes = 0;
   #frameBytes = 0;
@@ -66,7 +69,7 @@ export class Connection {
   #closed = false;
   #peer: string | undefined;
   #queues: FaultQueues | undefined;
-  /** The socket was closed, but a cut link hides that from the owner of the connection. */
+  /** True if the socket has closed, but the close is not reported yet because an injected fault has cut the link. */
   #endHidden = false;
 
   /** `peer` is the name of the process at the other end, if that is already known. */
@@ -108,8 +111,9 @@ export class Connection {
   }
 
   /**
-   * Send one frame. Returns false and sends nothing if the connection is closed or more than
-   * `wireLimits.queuedBytes` wait to be sent. Then the peer does not read, and the caller must stop sending.
+   * Sends one frame. Returns false and sends nothing if the connection is closed, or if more than
+   * `wireLimits.queuedBytes` are already queued. A full queue means that the peer is not reading, so the caller must
+   * stop sending.
    */
   send<T>(frame: Outgoing<T>, value: T): boolean {
     if (!this.sendWithNext(frame, value)) return false;
@@ -123,7 +127,7 @@ export class Connection {
   /** Queues a frame to go out with the next `send`, so that this frame alone does not wake the peer. */
   sendWithNext<T>({ kind, write }: Outgoing<T>, value: T): boolean {
     if (this.#closed || this.#socket.destroyed || this.queuedBytes > wireLimits.queuedBytes) {
-      // If a cut hides the end of the connection, pretend that the frame was sent.
+      // While an injected link cut hides that the socket has closed, pretend that the frame was sent.
       return this.#endHidden;
     }
     const out = this.#out;
@@ -197,7 +201,8 @@ export class Connection {
 
   /** Deliver all complete frames. Returns the offset of the first incomplete one. */
   #dispatch(bytes: Buffer): number {
-    // Parts of a plain array are cheaper to create than those of a `Buffer`, and V8 optimises readers for one type.
+    // Use a plain `Uint8Array`: its subarrays are cheaper to create than a `Buffer`'s, and V8 optimises readers better
+    // if they see only one array type.
     const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
     let at = 0;
     while (bytes.length - at >= headerBytes) {
@@ -257,8 +262,8 @@ export class Connection {
   }
 
   /**
-   * A cut link hides that the peer has closed the connection. When the end is reported after `heal`, the original
-   * error is omitted too.
+   * Hides the socket's close from the connection's owner, as a real network partition would. The close is reported when
+   * the link is healed, without the original error.
    */
   #hideEnd(): void {
     this.#endHidden = true;

@@ -1,7 +1,7 @@
 /**
- * Keeps one connection to an address open: connects, and reconnects with a short back-off when the connection is
- * lost. Reports refused connections separately, because they show within milliseconds that no process listens there
- * any more. A peer that does not respond can be detected only by a timeout.
+ * Keeps one connection to an address open: connects, and reconnects with a short back-off when the connection is lost.
+ * A refused connection is reported separately, because it reveals within milliseconds that the peer process is gone. A
+ * peer that merely does not respond can be detected only by a timeout.
  */
 
 import type { ByteReader } from "../bytes.ts";
@@ -13,7 +13,10 @@ import { linkFaults } from "./link-faults.ts";
 import { memoryPortAt } from "./memory-link.ts";
 import { connectTo } from "./secure-link.ts";
 
-/** The address of a process. Injected faults (link-faults.ts) apply if its name is given. */
+/**
+ * The address of a process to connect to. If `name` is given, injected network faults (link-faults.ts) apply to the
+ * connection.
+ */
 export interface DialedAddress extends Address {
   readonly name?: string;
 }

@@ -7,7 +7,10 @@ import type { DirectionFault } from "./link-faults.ts";
 
 /** The extra delay of a lost packet: the minimum retransmission timeout of Linux. */
 const resendMs = 200;
-/** The memory for each held chunk besides its bytes, so that many small chunks also reach the limit. */
+/**
+ * The estimated memory overhead of each held chunk. It is counted in `heldBytes`, so that many tiny chunks also hit the
+ * caller's size limit.
+ */
 const chunkOverheadBytes = 256;
 /** Delivered chunks are removed from the array in groups of this size. */
 const removalBatchSize = 1_024;
@@ -44,7 +47,7 @@ export class FaultQueue {
     return this.#heldBytes;
   }
 
-  /** The queue keeps a reference to `bytes`. */
+  /** Queues `bytes` for delivery without copying them, so the caller must not change them afterwards. */
   push(bytes: Buffer): void {
     const { delayMs, loss } = this.#fault;
     const lateMs = delayMs + (loss > 0 && this.#random() < loss ? resendMs : 0);
@@ -53,7 +56,9 @@ export class FaultQueue {
     this.#run();
   }
 
-  /** Replace the fault. `undefined`: there is none any more, and all held chunks are delivered at once. */
+  /**
+   * Replaces the injected fault. With `undefined`, the fault is removed and all held chunks are delivered immediately.
+   */
   setFault(fault: DirectionFault | undefined): void {
     this.#fault = fault ?? noFault;
     if (fault !== undefined) this.#run();

@@ -8,10 +8,10 @@ export interface Frame<T> extends Codec<T> {
   readonly kind: number;
 }
 
-/** What is needed to send a frame. */
+/** The parts of a `Frame` that are needed for sending: its type code and its encoder. */
 export type Outgoing<T> = Pick<Frame<T>, "kind" | "write">;
 
-/** Declares a kind of frame whose body is exactly `content`, without trailing bytes. */
+/** Declares a kind of frame whose body is encoded with the codec `content`. Decoding fails if bytes are left over. */
 export function frame<T>(kind: number, content: Codec<T>): Frame<T> {
   const read = (body: ByteReader): T => {
     const value = content.read(body);
@@ -21,19 +21,22 @@ export function frame<T>(kind: number, content: Codec<T>): Frame<T> {
   return { ...content, kind, read };
 }
 
-/** A frame of this kind whose body is already encoded. */
+/** Returns a frame type with the same code that takes an already encoded body, and sends those bytes unchanged. */
 export function preEncodedFrame({ kind }: { readonly kind: number }): Outgoing<Uint8Array> {
   return { kind, write: (body, bytes) => body.raw(bytes) };
 }
 
 type Frames = Readonly<Record<string, Frame<unknown>>>;
 
-/** The messages that one side of a protocol sends: `kind` is the name of the frame, and its fields follow. */
+/**
+ * The union of the decoded messages for the frames `F`. Each has the frame's name in `kind`, plus the fields of the
+ * frame's body.
+ */
 export type MessageOf<F extends Frames> = {
   [Name in keyof F]: { readonly kind: Name } & Described<F[Name]>;
 }[keyof F];
 
-/** Reads a frame of one of these kinds. Throws `DecodeError` for any other. */
+/** Decodes a received frame with the matching codec in `frames`. Throws `DecodeError` if none has the code `kind`. */
 export function readMessage<F extends Frames>(frames: F, kind: number, body: ByteReader): MessageOf<F> {
   const [name, known] = Object.entries(frames).find(([, each]) => each.kind === kind) ?? [];
   if (known === undefined) throw new DecodeError(`received an unexpected frame of kind ${kind}`);

@@ -1,4 +1,7 @@
-/** Cut and slow links on real sockets. This process has the name `a`, and the process that it connects to is `b`. */
+/**
+ * Tests of injected network faults (cut and slow links) on real sockets. This process is named `a`, and its peer is
+ * named `b`.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
@@ -22,7 +25,7 @@ function heal(): void {
   linkFaults.set("a", noLinkRules);
 }
 
-/** The kinds of the frames that have arrived, and a way to wait for one. */
+/** Records the kind of each frame that arrives, and lets a test wait for a given kind. */
 class Arrivals {
   readonly kinds: number[] = [];
   readonly #waiting = new Map<number, () => void>();
@@ -43,7 +46,7 @@ class Arrivals {
 interface Link {
   readonly socket: Socket;
   readonly connection: Connection;
-  /** The accepted connection. */
+  /** The listening side of the same connection. */
   readonly accepted: Connection;
   /** The frames that have arrived at the connecting side. */
   readonly arrived: Arrivals;
@@ -81,7 +84,7 @@ async function world(t: TestContext): Promise<World> {
 const frame = (connection: Connection, kind: number): boolean =>
   connection.send(preEncodedFrame({ kind }), new Uint8Array(0));
 
-test("data that is sent over a cut link arrives in order when it is healed", async (t) => {
+test("frames sent over a cut link are held back, and arrive in order when the link is healed", async (t) => {
   const { dial, arrived } = await world(t);
   const [cut, other] = [await dial("b"), await dial()];
   rule(t, { cuts: [aToB, bToA] });
@@ -98,7 +101,7 @@ test("data that is sent over a cut link arrives in order when it is healed", asy
   assert.equal(cut.connection.queuedBytes, 0);
 });
 
-test("if one direction is cut, the other still works", async (t) => {
+test("cutting one direction of a link does not block frames in the other direction", async (t) => {
   const { dial, arrived } = await world(t);
   const link = await dial("b");
   rule(t, { cuts: [aToB] });
@@ -118,7 +121,7 @@ test("if one direction is cut, the other still works", async (t) => {
   assert.deepEqual(link.arrived.kinds, [2, 3]);
 });
 
-test("an accepted connection is cut as soon as its peer is identified", async (t) => {
+test("an injected cut starts to affect an accepted connection once the peer's name is known", async (t) => {
   const { dial, arrived } = await world(t);
   const link = await dial();
   rule(t, { cuts: [aToB, bToA] });
@@ -169,7 +172,7 @@ test("a cut link stops reading from the socket when its buffer is full", async (
   assert.deepEqual(link.arrived.kinds, [1, 2]);
 });
 
-test("a peer's disconnection during a cut is noticed when the link is healed", async (t) => {
+test("if the peer disconnects while the link is cut, the close is reported only after the link is healed", async (t) => {
   const { dial } = await world(t);
   const link = await dial("b");
   rule(t, { cuts: [bToA] });
@@ -183,7 +186,7 @@ test("a peer's disconnection during a cut is noticed when the link is healed", a
   assert.equal(frame(link.connection, 2), false);
 });
 
-test("closing a cut connection reports the close, whether or not the peer has already disconnected", async (t) => {
+test("a connection closed locally during a link cut reports its close, whether or not the peer has disconnected", async (t) => {
   const { dial } = await world(t);
   const [open, ended] = [await dial("b"), await dial("b")];
   rule(t, { cuts: [aToB, bToA] });
@@ -197,7 +200,7 @@ test("closing a cut connection reports the close, whether or not the peer has al
   await ended.closed;
 });
 
-/** The results of connecting to an address. */
+/** Starts a `Dialer` for the address, and records its events (connected, lost, refused). */
 function dialled(t: TestContext, address: DialedAddress) {
   const connected = Promise.withResolvers<void>();
   const refused = Promise.withResolvers<void>();
@@ -218,7 +221,7 @@ function dialled(t: TestContext, address: DialedAddress) {
   return { seen, connected: connected.promise, refused: refused.promise };
 }
 
-/** An address on which nothing listens any more. */
+/** Returns a port on which nothing listens. */
 async function deadPort(): Promise<number> {
   const empty = await Listener.open({ host: "127.0.0.1", port: 0 }, () => assert.fail("nobody dials"));
   const { port } = empty;
@@ -230,7 +233,7 @@ for (const [what, cut] of [
   ["to the peer", aToB],
   ["from the peer", bToA],
 ] as const) {
-  test(`connecting hangs while the direction ${what} is cut`, async (t) => {
+  test(`a connection attempt hangs while the link ${what} is cut, and completes after it is healed`, async (t) => {
     const { port } = await world(t);
     const emptyPort = await deadPort();
     const address = { host: "127.0.0.1", port };
@@ -248,11 +251,11 @@ for (const [what, cut] of [
   });
 }
 
-test("a connection that is refused behind a cut is reported as unanswered", async (t) => {
+test("a dialer does not report a refused connection while the link is cut", async (t) => {
   const address = { host: "127.0.0.1", port: await deadPort() };
   const behind = dialled(t, { ...address, name: "b" });
   rule(t, { cuts: [aToB, bToA] });
-  // An earlier attempt to connect has been refused by now too.
+  // After two later dialers were refused, the first attempt of `behind` has certainly been refused too.
   await dialled(t, address).refused;
   await dialled(t, address).refused;
   assert.deepEqual(behind.seen, []);
@@ -261,7 +264,7 @@ test("a connection that is refused behind a cut is reported as unanswered", asyn
   await behind.refused;
 });
 
-test("a slow link delays both directions and keeps the order", async (t) => {
+test("an injected slow link delays frames in both directions without reordering them", async (t) => {
   const { dial, arrived } = await world(t);
   const link = await dial("b");
   const delayMs = 40;

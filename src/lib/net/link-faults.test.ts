@@ -1,4 +1,7 @@
-/** Translation of rules to faults, and the queue that applies them to one direction. */
+/**
+ * Tests how link rules (cuts and delays) become the faults of one connection, and the `FaultQueue` that applies those
+ * faults.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -8,7 +11,7 @@ import { faultOf, LinkFaults, type LinkRules, noLinkRules } from "./link-faults.
 const noFault = { cut: false, delayMs: 0, loss: 0 };
 const cutOff = { ...noFault, cut: true };
 
-test("a cut affects both its ends, each in the direction that is cut, and nobody else", () => {
+test("a one-way link cut blocks sending at one process and receiving at the other, and affects no other link", () => {
   const oneWay: LinkRules = { ...noLinkRules, cuts: [{ from: "a", to: "b" }] };
   assert.deepEqual(faultOf(oneWay, "a", "b"), { sending: cutOff, receiving: noFault });
   assert.deepEqual(faultOf(oneWay, "b", "a"), { sending: noFault, receiving: cutOff });
@@ -18,7 +21,7 @@ test("a cut affects both its ends, each in the direction that is cut, and nobody
   assert.deepEqual(faultOf(bothWays, "a", "b"), { sending: cutOff, receiving: cutOff });
 });
 
-test("a slow process delays both directions of its links, and its peers add no delay", () => {
+test("an injected delay is applied to both directions by the slow process only, not again by its peers", () => {
   const rules: LinkRules = { ...noLinkRules, slows: [{ name: "a", delayMs: 30, loss: 0.1 }] };
   const slow = { cut: false, delayMs: 30, loss: 0.1 };
   assert.deepEqual(faultOf(rules, "a", "b"), { sending: slow, receiving: slow });
@@ -27,7 +30,7 @@ test("a slow process delays both directions of its links, and its peers add no d
   assert.deepEqual(faultOf(alsoCut, "a", "b"), { sending: slow, receiving: { ...slow, cut: true } });
 });
 
-test("new rules replace old ones, and connecting hangs if either direction is cut", () => {
+test("setting link rules replaces the previous ones, and connection attempts hang if either direction is cut", () => {
   const faults = new LinkFaults(() => 0);
   assert.equal(faults.active, false);
   faults.set("a", { ...noLinkRules, cuts: [{ from: "b", to: "a" }] });
@@ -50,7 +53,7 @@ const step = fc.oneof(
   fc.record({ kind: fc.constant("setFault" as const), fault }),
 );
 
-test("a fault queue delivers all chunks in order under any sequence of faults, and holds none without a fault", () => {
+test("a fault queue delivers every chunk in order, whatever sequence of cuts, delays and losses is injected", () => {
   fc.assert(
     fc.property(fault, fc.array(step, { maxLength: 60 }), (first, steps) => {
       const passed: number[] = [];
@@ -78,7 +81,7 @@ test("a fault queue delivers all chunks in order under any sequence of faults, a
   );
 });
 
-test("a queue that holds very many chunks delivers them all when they are due", async () => {
+test("a fault queue delivers 5,000 delayed chunks once their delay is over", async () => {
   const count = 5_000;
   const all = Promise.withResolvers<void>();
   let passed = 0;

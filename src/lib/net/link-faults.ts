@@ -1,12 +1,12 @@
 /**
  * Injected network faults, for teaching and tests: links that are cut or slow. The supervisor sends each process the
- * rules that concern it. A pure function translates them to faults of the connection to one peer, and `Connection`
- * applies these. This needs no special permissions and works on every operating system.
+ * link rules that concern it. `faultOf` derives from them the faults of the connection to one peer, and `Connection`
+ * applies those faults. This needs no special permissions and works on every operating system.
  *
  * A cut link simulates a partition, not a closed socket. Data is held back, as TCP would retransmit it, and arrives
- * when the link is healed. Attempts to connect get no response. The end of the other process is not noticed. If only
- * one direction is cut, existing connections still carry data in the other direction, but new ones cannot be made,
- * because a handshake needs both.
+ * when the link is healed. Attempts to connect get no response, and the peer's exit goes unnoticed. If only one
+ * direction is cut, existing connections still carry data in the other direction. New connections cannot be made,
+ * because a handshake needs both directions.
  */
 import { randomBytes } from "node:crypto";
 import { type Random, seededRandom } from "../random.ts";
@@ -18,8 +18,8 @@ export interface LinkCut {
 }
 
 /**
- * All traffic of the process `name` is delayed by `delayMs` and, with probability `loss`, by the time of a
- * retransmission.
+ * All traffic of the process `name` is delayed by `delayMs`. With probability `loss`, a chunk counts as lost, and is
+ * delayed further by a retransmission timeout.
  */
 export interface LinkSlow {
   readonly name: string;
@@ -54,9 +54,9 @@ export interface LinkFault {
 }
 
 /**
- * The fault of connections between `self` and `peer` under these rules; `undefined`: there is none. Both processes
- * apply a cut, because they receive the rules at different times. Only the slow process applies a delay, once in each
- * direction.
+ * Returns the faults that `rules` impose on connections between `self` and `peer`, or `undefined` if there are none. A
+ * cut is applied at both ends, because the two processes receive the rules at different times. A delay is applied only
+ * by the slow process, once in each direction.
  */
 export function faultOf(rules: LinkRules, self: string, peer: string): LinkFault | undefined {
   const cuts = (from: string, to: string): boolean =>
@@ -68,14 +68,14 @@ export function faultOf(rules: LinkRules, self: string, peer: string): LinkFault
   return slow === undefined && !sending.cut && !receiving.cut ? undefined : { sending, receiving };
 }
 
-/** A connection with a fault. */
+/** A connection that currently has an injected fault. */
 export interface FaultyLink {
   readonly peer: string;
-  /** The rules have changed. `undefined`: the connection has no fault any more. */
+  /** Called when the link rules change, with the connection's new fault, or `undefined` if it no longer has one. */
   setFault(fault: LinkFault | undefined): void;
 }
 
-/** The rules for this process, and its connections that have a fault. */
+/** Holds the injected link rules (cuts and delays) of this process, and tracks the connections that they affect. */
 export class LinkFaults {
   /** Decides which packets are lost. */
   readonly random: Random;
@@ -93,25 +93,25 @@ export class LinkFaults {
     this.random = random;
   }
 
-  /** Whether there are any rules. Without rules, connections check nothing but this. */
+  /** Whether any link is cut or slow. If not, connections skip all other fault checks. */
   get active(): boolean {
     return this.#active;
   }
 
-  /** The current fault of connections to this process. */
+  /** Returns the current injected fault of connections to `peer`, if there is one. */
   of(peer: string): LinkFault | undefined {
     if (!this.#active) return undefined;
     if (!this.#faults.has(peer)) this.#faults.set(peer, faultOf(this.#rules, this.#self, peer));
     return this.#faults.get(peer);
   }
 
-  /** Whether attempts to connect to this process get no response. */
+  /** Whether attempts to connect to `peer` must hang, because the link is cut in at least one direction. */
   hangs(peer: string): boolean {
     const fault = this.of(peer);
     return fault !== undefined && (fault.sending.cut || fault.receiving.cut);
   }
 
-  /** Replace all rules. */
+  /** Replaces all link rules, and updates the affected connections. `self` is the name of this process. */
   set(self: string, rules: LinkRules): void {
     this.#self = self;
     this.#rules = rules;
@@ -130,7 +130,7 @@ export class LinkFaults {
 }
 
 /**
- * The faults of this process. This is a global instead of an argument of every connection, because the faults are
- * injected from outside and the rest of the process should not depend on them.
+ * The injected network faults of this process. This is a global instead of an argument of every connection, because
+ * faults are injected from outside and the rest of the process should not depend on them.
  */
 export const linkFaults = new LinkFaults(seededRandom(randomBytes(6).readUIntLE(0, 6)));

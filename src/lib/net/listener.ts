@@ -1,4 +1,4 @@
-/** Accepts framed connections on one TCP port, with TLS if the address has a key. */
+/** Accepts framed connections on one TCP port. Uses TLS if the address includes a pre-shared key. */
 
 import { createServer, type Server } from "node:net";
 import type { ByteReader } from "../bytes.ts";
@@ -14,7 +14,7 @@ import { closeServer, listen, portOf } from "./server-socket.ts";
  * peer retries.
  */
 const connectionsMax = 256;
-/** File descriptors for a replica's log, database and outgoing connections. */
+/** File descriptors kept in reserve for a replica's log, database and outgoing connections. */
 const reservedFiles = 128;
 
 /** Handles the frames of an accepted connection. */

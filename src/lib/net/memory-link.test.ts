@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { present } from "../assert.ts";
 import { linkInMemory, MemorySocket, memoryPortAt } from "./memory-link.ts";
 
-test("a memory socket delivers data asynchronously, in order, and before it closes", async () => {
+test("an in-memory socket delivers written data asynchronously and in order, before it reports its close", async () => {
   const socket = new MemorySocket();
   const received: string[] = [];
   socket.peer.on("data", (chunk) => received.push(`${chunk}`));
@@ -29,7 +29,7 @@ test("two memory sockets that keep answering each other do not starve the event 
   assert.equal(left, 0);
 });
 
-test("a connection waits for the listener, unless it is closed first", async () => {
+test("connecting to an in-memory port waits for a listener, and an attempt closed before then is never accepted", async () => {
   const address = { host: "memory", port: 1 };
   linkInMemory(address);
   const port = present(memoryPortAt(address), "the port");

@@ -3,12 +3,15 @@ import { EventEmitter } from "node:events";
 import type { Address } from "./address.ts";
 
 /**
- * Two ends that answer each other in microtasks would starve all I/O. After this many deliveries, an end yields to the
- * event loop.
+ * The most deliveries that a socket makes in microtasks before it yields to the event loop. Without a limit, two
+ * sockets that keep answering each other would starve all I/O.
  */
 const deliveriesPerTurn = 16;
 
-/** One end of a connection. Like a socket it emits "data" and "close", but never during a call of its methods. */
+/**
+ * One end of an in-memory connection. Like a real socket, it emits "data" and "close" events, and always
+ * asynchronously.
+ */
 export class MemorySocket extends EventEmitter {
   destroyed = false;
   /** The number of written bytes that the other end has not received yet. */
@@ -23,7 +26,7 @@ export class MemorySocket extends EventEmitter {
     this.peer = peer ?? new MemorySocket(this);
   }
 
-  /** The caller must not change the bytes afterwards. */
+  /** Sends `bytes` without copying them, so the caller must not change them afterwards. */
   write(bytes: Uint8Array): void {
     if (this.destroyed) return;
     this.writableLength += bytes.length;
@@ -33,7 +36,7 @@ export class MemorySocket extends EventEmitter {
     else setImmediate(this.#deliver);
   }
 
-  /** The other end receives what was written before, and then closes too. */
+  /** Closes this socket. Its peer still receives the data already written, and then closes too. */
   destroy(): void {
     if (this.destroyed) return;
     this.destroyed = true;
@@ -68,7 +71,7 @@ class MemoryPort {
     this.#listener = Promise.withResolvers();
   }
 
-  /** Calls `onReady` when data can be exchanged. */
+  /** Returns the client socket of a new connection. Calls `onReady` once a listener has accepted it. */
   connect(onReady: () => void): MemorySocket {
     const socket = new MemorySocket();
     void this.#listener.promise.then((accept) => {
@@ -84,8 +87,8 @@ const ports = new Map<string, MemoryPort>();
 const keyOf = ({ host, port }: Address): string => `${host}:${port}`;
 
 /**
- * Makes this process's own connections to the address go through memory. The process must listen there. Other processes
- * still use TCP.
+ * From now on, this process connects to `address` through memory instead of TCP. It must itself listen on that address.
+ * Other processes still connect by TCP.
  */
 export function linkInMemory(address: Address): void {
   ports.set(keyOf(address), new MemoryPort());

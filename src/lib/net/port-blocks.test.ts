@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { seededRandom } from "../random.ts";
 import { internalHost, PortBlocks } from "./port-blocks.ts";
 
-test("two markets never choose the same ports, even while nothing listens there", async () => {
+test("two markets never choose the same port, even before either listens on it", async () => {
   const chosen = new Set<number>();
   for (const ports of [new PortBlocks(seededRandom(1)), new PortBlocks(seededRandom(1))]) {
     // Choose more ports than one block contains.
@@ -12,7 +12,7 @@ test("two markets never choose the same ports, even while nothing listens there"
   assert.equal(chosen.size, 200);
 });
 
-test("an excluded port is not chosen", async () => {
+test("PortBlocks.choose skips the port that the caller excludes", async () => {
   const ports = new PortBlocks(seededRandom(2));
   const next = (await ports.choose(internalHost)) + 1;
   assert.notEqual(await ports.choose(internalHost, next), next);

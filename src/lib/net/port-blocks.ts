@@ -31,7 +31,10 @@ export async function portProblem(host: string, port: number): Promise<string | 
   return undefined;
 }
 
-/** Occupy the port until this process exits, and close every connection to it. False if the port is in use. */
+/**
+ * Occupies the port until this process exits, and closes every connection to it. Returns false if the port is already
+ * in use.
+ */
 async function reservePort(port: number): Promise<boolean> {
   const server = createServer((socket) => socket.destroy()).unref();
   return await listen(server, { host: internalHost, port }).then(
@@ -41,11 +44,12 @@ async function reservePort(port: number): Promise<boolean> {
 }
 
 /**
- * The lowest and highest port to choose from: below the kernel's range for outgoing connections, if there is enough
- * space.
+ * Returns the lowest and highest port to choose from. The range lies below the kernel's ephemeral ports, if there is
+ * enough room there.
  */
 function portRange(): readonly [number, number] {
-  // On systems other than Linux, the usual ranges begin at 32768 or 49152, above `highestPort`.
+  // This file exists only on Linux. On other systems, ephemeral ports usually begin at 32768 or 49152, above
+  // `highestPort`.
   const kernelRange = readTextFile("/proc/sys/net/ipv4/ip_local_port_range");
   const kernelLowest = Number.parseInt(kernelRange ?? "", 10);
   if (kernelLowest > lowestPort + 1_000) return [lowestPort, Math.min(highestPort, kernelLowest - 1)];
@@ -54,9 +58,9 @@ function portRange(): readonly [number, number] {
 }
 
 /**
- * The ports of one market, from one block of consecutive ports. This process occupies the first port of the block
- * until it exits. So another market chooses another block, even while a process of this one is down and its port
- * looks free.
+ * Allocates one market's ports from a block of consecutive ports. This process reserves the block by listening on its
+ * first port until it exits. So other markets stay out of the block, even while a process of this market is down and
+ * its port looks free.
  */
 export class PortBlocks {
   readonly #random: Random;
@@ -85,7 +89,10 @@ export class PortBlocks {
     throw usageFailure(`No free port was found on ${host}.`);
   }
 
-  /** Choose a block at random. Does nothing if its first port is in use or is `except`; the caller then tries again. */
+  /**
+   * Picks a random block of ports and reserves it. Does nothing if the block's first port is in use or equals `except`;
+   * the caller then tries again.
+   */
   async #takeBlock(except: number | undefined): Promise<void> {
     const [low, high] = portRange();
     const blocks = Math.floor((high - low) / blockSize);

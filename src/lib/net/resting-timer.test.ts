@@ -18,19 +18,19 @@ function timerOf(t: TestContext, restMs: number) {
   return { timer, owner, ticks, passUntil };
 }
 
-test("a busy owner gets regular ticks, however often it wakes the timer", (t) => {
+test("a RestingTimer with a busy owner ticks at its regular interval, however often wake is called", (t) => {
   const { timer, ticks, passUntil } = timerOf(t, 0);
   passUntil(35, () => timer.wake());
   assert.deepEqual(ticks, [10, 20, 30]);
 });
 
-test("an idle timer sleeps slightly longer than requested, because timers may fire early", (t) => {
+test("an idle RestingTimer sleeps slightly longer than its owner asked, because Node timers may fire early", (t) => {
   const { ticks, passUntil } = timerOf(t, 48.5);
   passUntil(115);
   assert.deepEqual(ticks, [10, 60, 110]);
 });
 
-test("waking an idle timer resumes its ticks, and waking it again does not postpone the next tick", (t) => {
+test("wake makes an idle RestingTimer tick within one interval, and further calls do not postpone that tick", (t) => {
   const { timer, ticks, passUntil } = timerOf(t, 100);
   passUntil(30);
   assert.equal(timer.isResting, true);
@@ -40,7 +40,7 @@ test("waking an idle timer resumes its ticks, and waking it again does not postp
   assert.deepEqual(ticks, [10, 40]);
 });
 
-test("a timer that was closed during its tick stays closed", (t) => {
+test("a RestingTimer that is closed from inside its tick callback never ticks again", (t) => {
   const { timer, owner, ticks, passUntil } = timerOf(t, 100);
   passUntil(10);
   owner.tick = () => {

@@ -1,6 +1,6 @@
 /**
- * A periodic timer that ticks less often while its owner has nothing to do. Waking a process costs far more than an
- * idle tick does, and is most of the processor time of a market without requests.
+ * A periodic timer that ticks less often while its owner has nothing to do. Waking a sleeping process costs far more
+ * than running an idle tick. Such wake-ups use most of the CPU time of a market that gets no requests.
  */
 
 export interface RestingTimerOwner {
@@ -9,7 +9,7 @@ export interface RestingTimerOwner {
   restMs(): number;
 }
 
-/** A timer may fire this much before the monotonic clock has reached its time. */
+/** Node timers may fire up to this many milliseconds early, measured by the monotonic clock. */
 const earlyFiringMs = 1;
 
 export class RestingTimer {

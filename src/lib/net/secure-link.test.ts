@@ -9,7 +9,10 @@ import { connectTo } from "./secure-link.ts";
 const [key, other] = ["ab".repeat(32), "cd".repeat(32)];
 const hello = { cluster: "c", role: "frontend", name: "frontend-1", id: 0, incarnation: 1 } as const;
 
-/** Starts a listener that requires the key, and records the name in each hello that it receives. */
+/**
+ * Starts a listener that requires the pre-shared key, and records the process name in each hello frame that it
+ * receives.
+ */
 async function listening(t: { after(act: () => Promise<void>): void }) {
   const names: string[] = [];
   const heard = Promise.withResolvers<void>();
@@ -24,7 +27,7 @@ async function listening(t: { after(act: () => Promise<void>): void }) {
   return { port: listener.port, names, heard: heard.promise };
 }
 
-test("a peer with the key exchanges frames", async (t) => {
+test("a peer with the correct pre-shared key can send frames over TLS", async (t) => {
   const { port, names, heard } = await listening(t);
   const dialer = new Dialer(
     { host: "127.0.0.1", port, key },
@@ -40,7 +43,7 @@ test("a peer with the key exchanges frames", async (t) => {
   assert.deepEqual(names, ["frontend-1"]);
 });
 
-test("a peer with the wrong key or without TLS can neither receive nor send frames", async (t) => {
+test("a peer with the wrong pre-shared key, or without TLS, can neither receive nor send frames", async (t) => {
   const { port, names } = await listening(t);
   const stranger = connectTo({ host: "127.0.0.1", port, key: other }, () => assert.fail("it has connected"));
   const plain = connect({ host: "127.0.0.1", port });

@@ -10,9 +10,9 @@ import type { Address } from "./address.ts";
 
 const tls = (): typeof Tls => process.getBuiltinModule("node:tls");
 
-/** Suites with forward secrecy: recorded traffic stays secret if the key becomes known later. */
+/** Cipher suites with forward secrecy: recorded traffic stays secret even if the pre-shared key leaks later. */
 const ciphers = "ECDHE-PSK-CHACHA20-POLY1305:DHE-PSK-AES256-GCM-SHA384";
-/** The newest TLS version for which Node supports these pre-shared keys. */
+/** The newest TLS version for which Node supports pre-shared keys with these cipher suites. */
 const maxVersion = "TLSv1.2";
 const identity = "bazaar";
 
@@ -21,19 +21,22 @@ export function connectTo({ host, port, key }: Address, onReady: () => void): So
   if (key === undefined) return connect({ host, port }).once("connect", onReady);
   const psk = Buffer.from(key, "hex");
   const pskCallback = () => ({ psk, identity });
-  // The key proves the identity of the peer.
+  // There is no certificate to check: knowing the pre-shared key proves the server's identity.
   const checkServerIdentity = () => undefined;
   return tls()
     .connect({ host, port, ciphers, maxVersion, pskCallback, checkServerIdentity })
     .once("secureConnect", onReady);
 }
 
-/** A server that emits `secureConnection` for peers with the key, and closes all other connections. */
+/**
+ * Creates a TLS server that emits `secureConnection` for peers that know the pre-shared `key`, and closes all other
+ * connections.
+ */
 export function secureServer(key: string): Server {
   const psk = Buffer.from(key, "hex");
   const pskCallback = (_socket: unknown, given: string) => (given === identity ? psk : null);
   const server = tls().createServer({ ciphers, maxVersion, pskCallback });
-  // A handshake that fails concerns only its own connection, which Node closes.
+  // Ignore failed handshakes: each affects only its own connection, which Node closes.
   server.on("tlsClientError", () => {});
   return server;
 }

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { preloadThreadSources, startThread } from "./start-thread.ts";
 
-test("a thread runs its module and imports as they were when the first such thread was started", async (t) => {
+test("a restarted worker thread runs the code that was read at its first start, even if the files have changed", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-thread-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const write = (name: string, text: string): void => writeFileSync(join(directory, name), text);
@@ -51,7 +51,7 @@ test("a preloaded thread starts even after its source files were deleted", async
   await thread.terminate();
 });
 
-test("stripped JavaScript is cached across processes, and replaced if the cached file is damaged", (t) => {
+test("stripTypes caches its output on disk, and regenerates a cached file that is damaged", (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-javascript-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const module = JSON.stringify(new URL("./strip-types.ts", import.meta.url));

@@ -1,10 +1,12 @@
 /**
- * Starts worker threads from JavaScript. In a source checkout, the calling thread strips the types first.
+ * Starts worker threads with plain JavaScript. In a source checkout, the calling thread strips the TypeScript types
+ * first, so that the worker does not have to.
  *
- * Node strips types with WebAssembly, separately in each thread. V8 24 and earlier can crash when such threads start
- * and end at the same time, because of a bug in the process-wide cache of WebAssembly wrappers. A replica that had
- * quarantined a damaged database crashed this way once in some hundred starts. A thread that loads no TypeScript does
- * not use WebAssembly. Also, all threads run the same code, even if the files were replaced since the first start.
+ * Node strips types with WebAssembly, separately in each thread. The V8 of Node 24 and earlier can crash when such
+ * threads start and end at the same time, because of a bug in the process-wide cache of WebAssembly wrappers. A replica
+ * that had quarantined a damaged database crashed this way once in a few hundred starts. A thread that loads no
+ * TypeScript does not use WebAssembly. As a further benefit, all threads run the same code, even if the files were
+ * replaced since the first start.
  */
 import { readFileSync } from "node:fs";
 import { type ResourceLimits, Worker } from "node:worker_threads";
@@ -13,7 +15,7 @@ import { stripTypes } from "./strip-types.ts";
 /** The `workerData` of a thread. */
 export interface ThreadData<Data> {
   readonly entry: string;
-  /** The entry module and all of its own imports, keyed by URL. */
+  /** The JavaScript source of the entry module and of the Bazaar modules that it imports, keyed by URL. */
   readonly sources: ReadonlyMap<string, string>;
   readonly data: Data;
 }
@@ -37,7 +39,7 @@ const bootstrap = `
   import(entry);
 `;
 
-/** JavaScript keyed by URL, as the files were when they were first read. All threads run the same code. */
+/** The JavaScript of each module, keyed by URL. Each file is read only once, so all threads run the same code. */
 const sources = new Map<string, string>();
 
 /**
@@ -56,12 +58,15 @@ export function startThread<Data>(entry: URL, data: Data, resourceLimits: Resour
   return new Worker(bootstrap, { eval: true, workerData, resourceLimits });
 }
 
-/** Only relative imports are the program's own modules. Type imports disappear when types are stripped. */
+/**
+ * Reads the module at `url` into `sources`, and then its relative imports, recursively. Type-only imports are not
+ * followed, because stripping the types removes them.
+ */
 function addSources(url: string): void {
   if (sources.has(url)) return;
   const text = readFileSync(new URL(url), "utf8");
-  // Node appends this comment too. If the two texts differed, threads and processes would evict each other from the
-  // compile cache.
+  // Append the same `sourceURL` comment as Node does when it strips types. If the texts differed, worker threads and
+  // main threads would evict each other's entries from the compile cache.
   const source = url.endsWith(".ts") ? `${stripTypes(text)}\n\n//# sourceURL=${url}` : text;
   sources.set(url, source);
   for (const [, path = ""] of source.matchAll(/^\s*(?:import|export)\b[^"]*"(\.[^"]+\.[jt]s)";/gm)) {

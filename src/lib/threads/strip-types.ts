@@ -1,6 +1,6 @@
 /**
- * Strips types from TypeScript and caches the result on disk, beside Node's compile cache. Node strips types with a
- * WebAssembly module. Loading it takes much of a starting replica's processor time and memory.
+ * Strips types from TypeScript and caches the result on disk, beside Node's compile cache. The cache avoids loading
+ * Node's WebAssembly type stripper, which takes much of a replica's CPU time and memory at startup.
  */
 import { hash } from "node:crypto";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
