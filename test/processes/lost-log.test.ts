@@ -80,7 +80,7 @@ test("after etcd has lost its data, no new or emptied replica bootstraps the mar
   await a.untilHealthy();
   await etcd.wipe(member);
   etcd.startMember(member);
-  assert.match(await failureOf(a, "order-1"), /^The log on the engine is gone\./);
+  assert.match(await failureOf(a, "order-1"), /^The log in etcd or PostgreSQL is gone\./);
   await failureOf(b, "order-11");
   assert.doesNotMatch(JSON.stringify(dataOf(await call(`${a.url}/cluster`))), /failure|engineProblem/);
 
@@ -116,7 +116,7 @@ test("after PostgreSQL was restored from a dump, no replica leads on the older l
   run("pg_dump", "--format=custom", "--file", a.file("dump"));
   await sellEverything(a);
   run("pg_restore", "--clean", "--single-transaction", a.file("dump"));
-  assert.match(await failureOf(a, "order-1"), /^The log on the engine ends before entry \d+/);
+  assert.match(await failureOf(a, "order-1"), /^The log in etcd or PostgreSQL ends before entry \d+/);
 
   await assertSellsNothing(a);
   await a.stop();
@@ -156,7 +156,7 @@ test("a host that has continued alone on an older log stops when a host with the
 
   const words = ["--log", url, "--host-name", "a"];
   await a.up({ catalogs: 0, words, isReadyWhen: /^front-ends/m });
-  assert.match(await failureOf(a, "order-1"), /^The log on the engine differs at entry/);
+  assert.match(await failureOf(a, "order-1"), /^The log in etcd or PostgreSQL differs at entry/);
   await eventually("b to stop selling", async () => (await call(`${b.url}/readyz`)).status === 503);
   await assertSellsNothing(b);
 });

@@ -1,7 +1,7 @@
 /**
- * A record on disk which says that the log is behind: every other log has compacted the entries that it
- * lacks, and the store is copying a snapshot instead. It is written before the copy begins, because
- * afterwards the store may be ahead of the log. Without this record, a start would take that for a lost log.
+ * The "behind" mark is a file which records that this replica lacks log entries that all other replicas have compacted,
+ * so its store is copying a snapshot instead. The file is written before the copy begins, because afterwards the store
+ * may be ahead of the log. Without the mark, the next startup would conclude that the log was lost.
  */
 import { readRecord, removeRecord, writeRecord } from "../wal/checked-record.ts";
 import { WalDamaged } from "../wal/damage.ts";
@@ -14,8 +14,8 @@ export async function markBehind(directory: LogDirectory, through: number): Prom
 }
 
 /**
- * Reads the mark: the index up to which the log lacks entries, or `undefined` if there is no mark. Throws `WalDamaged`
- * if it cannot be read.
+ * Reads `behind.json`. Returns the index up to which this replica's log lacks entries, or `undefined` if the file does
+ * not exist. Throws `WalDamaged` if the file is invalid.
  */
 export async function readBehindMark(directory: LogDirectory): Promise<number | undefined> {
   const record = (await readRecord(directory, markFileName)) as { readonly through: unknown } | undefined;

@@ -12,18 +12,24 @@ export interface EmbeddedLogOptions {
   readonly name: string;
   readonly id: ReplicaId;
   /**
-   * The current addresses of all known replicas, including this one. The log decides which of them are
-   * members.
+   * The current addresses of all known replicas, including this one. Which of them are members of the Raft group is
+   * decided by the membership entries in the log.
    */
   readonly members: readonly ReplicaAddress[];
   readonly directory: string;
-  /** The last entry that the store includes durably. It was committed, even if this log ends before it. */
+  /**
+   * The last log entry that this replica's store has durably applied. That entry is known to be committed, even if the
+   * local log ends before it.
+   */
   readonly applied: LogBase;
   /**
-   * Whether the store is complete. If not, a snapshot must be copied before this member can lead (`behind`).
+   * Whether the store holds a complete state. If not, this replica must finish copying a snapshot before it can lead
+   * (see `behind`).
    */
   readonly stateMachineReady: boolean;
-  /** `compact` keeps at least this many bytes of the log before the index that it is given. */
+  /**
+   * When compacting up to an index, `compact` still keeps at least this many bytes of the entries before that index.
+   */
   readonly keptBytes: number;
   readonly segmentBytes: number;
   readonly random: Random;
@@ -54,7 +60,7 @@ export type EmbeddedEvent =
   | { readonly kind: "compacted"; readonly through: LogIndex }
   /** The disk has become full, or has space for entries again. */
   | { readonly kind: "room"; readonly room: boolean }
-  /** The members according to this member's log, committed or not. */
+  /** The newest membership in this replica's log has changed. It may not be committed yet. */
   | { readonly kind: "members-changed"; readonly members: Membership | undefined }
   | { readonly kind: "peer-connected"; readonly peer: ReplicaId }
   | { readonly kind: "peer-lost"; readonly peer: ReplicaId }

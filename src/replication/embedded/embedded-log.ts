@@ -1,10 +1,10 @@
 /**
- * The replicated log of this project: the Raft core with a write-ahead log, connections to the peers, and a
- * clock.
+ * Bazaar's built-in replicated log. It connects the Raft core (a pure state machine) to a write-ahead log, to the other
+ * replicas, and to a clock.
  *
- * This class makes no decisions. It turns events into inputs of the core, carries out the core's effects in
- * order, and delivers committed entries. Writing, sending and applying overlap: the leader sends an entry to
- * its followers while its own disk is still writing it, and the next entry can be prepared meanwhile.
+ * This class makes no protocol decisions. It turns events into inputs of the core, carries out the core's effects in
+ * order, and delivers committed entries. Writing, sending and applying overlap: the leader sends an entry to its
+ * followers while its own disk is still writing it, and the next entry can be prepared meanwhile.
  */
 import { assert, present, unreachable } from "../../lib/assert.ts";
 import { ignoreOperatingFailure, OperatingFailure } from "../../lib/failure.ts";
@@ -47,7 +47,7 @@ export class EmbeddedLog implements ReplicatedLog {
   });
   #knownReplicas: readonly ReplicaAddress[];
   readonly #ticker: RestingTimer;
-  /** When the next tick is due while the timer is idle. */
+  /** When the sleeping timer will next tick, in milliseconds of the Raft core's clock. */
   #tickDueAt = 0;
   readonly #clockOffset = performance.now();
 
@@ -56,7 +56,7 @@ export class EmbeddedLog implements ReplicatedLog {
   readonly #reader: Reader;
   readonly #barriers = new Map<number, PromiseWithResolvers<LogIndex>>();
   #lastBarrier = 0;
-  /** The commit index in the latest message to each follower. */
+  /** The commit index in the latest message sent to each follower, keyed by replica id. */
   readonly #sentCommits = new Map<number, number>();
 
   #leadership: Leadership;
@@ -64,14 +64,14 @@ export class EmbeddedLog implements ReplicatedLog {
   #recallListener: () => void = () => {};
   #storedListener: (member: ReplicaId, through: LogIndex) => void = () => {};
   #lastRoleEvent: Extract<EmbeddedEvent, { kind: "role-changed" }> | undefined;
-  /** The duration of the lease that the current step granted. */
+  /** Passes the duration of a new lease from the core's `lease-granted` effect to `leases.grant`. */
   #grantedMs: number | undefined;
   #oncePersisted: PromiseWithResolvers<void> = Promise.withResolvers();
   readonly #ended: PromiseWithResolvers<void> = Promise.withResolvers();
   #compacting = false;
-  /** Whether the store's disk has space. */
+  /** Whether the disk that holds this replica's store has free space. */
   #readerHasRoom = true;
-  /** Set when entries from the leader did not fit into the reserved space. */
+  /** Set when the log's disk is full, and entries from the leader no longer fit into its emergency reserve either. */
   #reserveExhausted = false;
   #closed = false;
 
@@ -87,7 +87,7 @@ export class EmbeddedLog implements ReplicatedLog {
     const log = new LogView(base, terms, memberships, lastIndex, tail, logLimits.tailBytes);
     const { leaseMs } = leaseTimes;
     const config = { id, knownReplicas: members.map((member) => member.id), incarnation, random, leaseMs };
-    // The store may be ahead of a log whose tail was cut. Other members will send the missing entries again.
+    // The store may have applied entries that the log lost with a torn tail. The leader will send those entries again.
     const commit = logIndex(Math.min(options.applied.index, lastIndex));
     const doubtful = recovered.cut !== undefined;
     const stateMachineReady = options.stateMachineReady && options.applied.index >= base.index;
@@ -129,8 +129,9 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   /**
-   * Throws `OperatingFailure("wrong-data")` if the directory belongs to another replica, or if the log is lost and this
-   * replica has no peers. With peers, a lost or damaged log is quarantined and the replica recovers.
+   * Opens the log. Throws `OperatingFailure("wrong-data")` if the directory belongs to another replica, or if the log
+   * is lost and this replica has no peers. If it has peers, a lost or damaged log is quarantined and the replica
+   * recovers from them.
    */
   static async open(options: EmbeddedLogOptions): Promise<EmbeddedLog> {
     const directory = new LogDirectory(options.directory);
@@ -152,10 +153,12 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   /**
-   * Make an empty directory the log of a new replica. With `bootstrapIds`, the replica is one of the first
-   * members of a new group. Without them it joins a group, and learns the members from its leader. An id must
-   * never be given to a second directory. `base`: the last entry that the bootstrap members' store already includes;
-   * their logs continue after it.
+   * Initializes an empty directory as the log of a new replica. A replica id must never be reused for a second
+   * directory.
+   *
+   * With `bootstrapIds`, the replica is one of the first members of a new Raft group. Without them it joins an existing
+   * group, and learns the members from its leader. `base` is the last entry that the first members' stores already
+   * include; their logs continue after it.
    */
   static async format(
     directory: string,
@@ -186,16 +189,16 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   get role(): Raft["role"] {
-    // A leader that is closing reports itself as a follower at once, however long its disk takes to finish.
+    // Once `close` is called, report "follower" immediately, even if pending disk writes take long to finish.
     return this.#closed ? "follower" : this.#raft.role;
   }
 
-  /** Counts the starts of this member. */
+  /** A number that increases each time this replica's process starts. */
   get incarnation(): number {
     return this.#raft.config.incarnation;
   }
 
-  /** If this member is recovering, what it waits for. */
+  /** If this replica is recovering from a lost log, a description of what it is waiting for. Otherwise `undefined`. */
   get recovering(): "every other member's answer" | "the log up to its barrier" | "its disk" | undefined {
     const { recovery } = this.#raft;
     if (recovery === undefined) return undefined;
@@ -203,7 +206,10 @@ export class EmbeddedLog implements ReplicatedLog {
     return recovery.barrier === undefined ? "every other member's answer" : "the log up to its barrier";
   }
 
-  /** Whether the log's tail was truncated, possibly with acknowledged entries, and the member has not caught up since. */
+  /**
+   * Whether a torn end of the log was cut off at startup, possibly losing acknowledged entries, and this replica has
+   * not caught up with a leader since.
+   */
   get inDoubt(): boolean {
     return this.#raft.doubtful;
   }
@@ -214,28 +220,31 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   /**
-   * How long the disk has completed no write although some are pending. The core uses the same figure to
+   * How long writes have been pending without the disk completing any of them. The Raft core uses the same figure to
    * detect a hung disk.
    */
   get writePendingMs(): number {
     return this.#raft.disk.pendingMs;
   }
 
-  /** Figures about the log's files and the disk's write times. */
+  /** Statistics on the write-ahead log's files and write latencies. */
   get stats(): WalStats {
     return this.#wal.stats;
   }
 
   /**
-   * Report whether the store's disk has space. Without it this member should not lead, and accepts entries
-   * only until its reserved space is used up.
+   * Reports whether the store's disk has free space. If it has none, this replica should not lead, and it accepts
+   * entries only until its reserved disk space is used up.
    */
   setReaderHasRoom(room: boolean): void {
     this.#readerHasRoom = room;
     this.#updateDiskSpace();
   }
 
-  /** The members according to this member's log, committed or not; `undefined` if it does not know them. */
+  /**
+   * The newest membership of the Raft group in this replica's log, committed or not. `undefined` if the log contains
+   * none.
+   */
   get members(): Membership | undefined {
     return this.#raft.log.members;
   }
@@ -257,14 +266,15 @@ export class EmbeddedLog implements ReplicatedLog {
     const whole = kind === "add" ? { kind, id, address: addressText(change) } : { kind, id };
     if (this.#closed) return "not-leading";
     const refusal = changeRefusal(this.#raft, whole);
-    // Tell the core even if the change is refused: a leader that is to be removed then transfers leadership.
+    // Pass the change to the Raft core even if it is refused: a leader that is asked to remove itself reacts by
+    // transferring leadership.
     this.#step({ kind: "change-membership", change: whole });
     return refusal;
   }
 
   /**
-   * Postpone leadership transfers whose only reason is that a higher id is preferred. Returns whether this member leads
-   * and is not transferring leadership.
+   * For `forMs`, stops the leader from handing leadership to a replica merely because that replica has a higher,
+   * preferred id. Returns whether this replica leads and has no transfer in progress.
    */
   postponeTransfer(forMs: number): boolean {
     if (this.#closed) return false;
@@ -284,7 +294,8 @@ export class EmbeddedLog implements ReplicatedLog {
   announceCommit(): void {
     const { commit, leaderState } = this.#raft;
     const followers = [...(leaderState?.progress.keys() ?? [])];
-    // A barrier's round carries the commit index, and concurrent barriers share one round.
+    // Request a read barrier only to trigger a heartbeat, which carries the commit index. Concurrent barriers share one
+    // heartbeat.
     if (followers.some((id) => this.#sentCommits.get(id) !== commit))
       this.barrier().catch(ignoreOperatingFailure);
   }
@@ -314,7 +325,9 @@ export class EmbeddedLog implements ReplicatedLog {
     this.#storedListener = listener;
   }
 
-  /** Accept a connection from another replica, which has sent its hello. */
+  /**
+   * Accepts a connection from another replica. `hello` is the handshake frame in which that replica identified itself.
+   */
   accept(hello: Hello, connection: Connection): Acceptor {
     return this.#peers.accept(hello, connection);
   }
@@ -328,7 +341,8 @@ export class EmbeddedLog implements ReplicatedLog {
     if (this.#closed || raft.term !== fence || !mayAppend(raft)) {
       throw notLeaderFailure();
     }
-    // The core learns of new disk space slightly later than this class, and appends nothing until it has.
+    // Check the Raft core's view too: it learns of freed disk space slightly later than this class, and appends nothing
+    // until then.
     if (!this.hasRoom || raft.diskSpace !== "available" || !majorityHasDiskSpace(raft))
       throw new OperatingFailure(
         "unavailable",
@@ -369,8 +383,8 @@ export class EmbeddedLog implements ReplicatedLog {
     this.#step({ kind: "restored", base: { index, term } });
     this.#reader.restored(index);
     await Promise.race([this.#storage.resetCompleted, this.#ended.promise]);
-    // Wait until the log holds the base durably. A crash before that would leave a store that is ahead of the
-    // log.
+    // Wait until the log durably reaches the snapshot's index. A crash before that would leave a store that is ahead of
+    // the log.
     while (this.#raft.durable < index && !this.#closed) await this.#oncePersisted.promise;
     await this.#reader.catchUp();
   }
@@ -382,7 +396,7 @@ export class EmbeddedLog implements ReplicatedLog {
       .compact(through)
       .then((base) => {
         this.#compacting = false;
-        // The log may have been reset beyond `base` meanwhile.
+        // Skip this if a snapshot has meanwhile reset the log to start after `base`.
         if (base === undefined || this.#closed || this.#raft.log.termAt(base.index) === undefined) return;
         this.#step({ kind: "compacted", base });
         this.#options.onEvent({ kind: "compacted", through: base.index });
@@ -414,7 +428,10 @@ export class EmbeddedLog implements ReplicatedLog {
     this.#step({ kind: "tick" });
   }
 
-  /** The core is not re-entrant. No effect calls out to code that might call back into it. */
+  /**
+   * Passes an input to the Raft core and carries out the resulting effects. The core is not re-entrant, so no effect
+   * calls code that might call back into it.
+   */
   #step(input: Input): void {
     if (this.#closed) return;
     let leadershipChanged = false;
@@ -485,7 +502,10 @@ export class EmbeddedLog implements ReplicatedLog {
     if (diskSpace !== this.#raft.diskSpace) this.#step({ kind: "disk-space", diskSpace });
   }
 
-  /** On a full disk, accept entries until the reserved space is used up: committing them may let the group free space. */
+  /**
+   * Passes a peer's message to the Raft core. If the disk is full, entries are still accepted until the reserved space
+   * is used up, because committing them may let the replicas free space.
+   */
   #receive(message: Message): void {
     if (message.kind === "append" && !this.#wal.hasRoom && !this.#reserveExhausted) {
       let bytes = 0;

@@ -1,7 +1,7 @@
 /**
- * The members of one group of embedded logs, all in this process, each with its own directory and port, like
- * order replicas. The operating system assigns each port when a member begins to listen, so tests never
- * compete for one. A later test may get the same port again, so each group has its own cluster name.
+ * A Raft group of `EmbeddedLog`s for tests. All members run in this process, each with its own directory and port, like
+ * real order replicas. The operating system assigns the ports, so tests never compete for one. A later test may get the
+ * same port again, so each group has its own cluster name.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -45,7 +45,7 @@ export class MemberGroup {
     }
   }
 
-  /** The members that are running. */
+  /** The logs of the members that are running. */
   get logs(): readonly EmbeddedLog[] {
     return [...this.#up.values()].map(({ log }) => log);
   }
@@ -59,7 +59,10 @@ export class MemberGroup {
     return this.#up.get(id)?.log;
   }
 
-  /** Make the empty log of a bootstrap member, or of a member that joins later. */
+  /**
+   * Creates a member's empty log. Pass `bootstrapIds` for a first member of the group, and omit them for one that joins
+   * later.
+   */
   async format(id: ReplicaId, bootstrapIds?: readonly ReplicaId[]): Promise<void> {
     const identity = { cluster: this.#cluster, replica: id };
     await EmbeddedLog.format(this.#directory(id), identity, bootstrapIds && { bootstrapIds });

@@ -9,7 +9,9 @@ import { MemberGroup } from "./member.test-support.ts";
 const bootstrapIds = [1, 2, 3].map(replicaId);
 const fourth = replicaId(4);
 
-/** If a rule is broken, a test may wait for ever; it must fail instead. */
+/**
+ * The time limit of each test, in milliseconds. Without it, a bug could make a test wait forever instead of failing.
+ */
 const timeout = 20_000;
 
 async function bootstrap(t: TestContext): Promise<MemberGroup> {
@@ -24,8 +26,8 @@ function voters(log: EmbeddedLog): string {
 }
 
 /**
- * Request the change from the current leader again and again, until these members are committed. A change may be undone
- * if its leader is replaced.
+ * Calls `ask` on the current leader repeatedly, until the membership `expected` is committed. One request is not
+ * enough, because a change may be undone if the leader is replaced.
  */
 async function change(
   group: MemberGroup,
@@ -41,7 +43,7 @@ async function change(
   });
 }
 
-/** Append until the payload is committed. If the leader is replaced first, it may be committed twice. */
+/** Appends the payload, and retries after leader changes until it is committed. A retry may commit it twice. */
 async function append(group: MemberGroup, payload: string): Promise<void> {
   for (;;) {
     const log = await group.until(() => group.leader);
@@ -55,19 +57,19 @@ async function append(group: MemberGroup, payload: string): Promise<void> {
   }
 }
 
-/** The first `count` different texts that are committed. */
+/** Reads the first `count` distinct payloads that the log has committed, as text. */
 async function texts(log: EmbeddedLog | undefined, count: number): Promise<readonly string[]> {
-  const bootstrap = new Set<string>();
+  const distinct = new Set<string>();
   for await (const batch of log?.committed(logIndex(0)) ?? []) {
-    for (const { payload } of batch) if (payload.length > 0) bootstrap.add(text(payload));
-    if (bootstrap.size >= count) break;
+    for (const { payload } of batch) if (payload.length > 0) distinct.add(text(payload));
+    if (distinct.size >= count) break;
   }
-  return [...bootstrap];
+  return [...distinct];
 }
 
 // The tests mostly wait for elections, so they run concurrently.
-describe("a group that grows and shrinks", { concurrency: true }, () => {
-  it("a failed member is removed, and a new one replaces it and gets all entries", {
+describe("membership changes in a running Raft group", { concurrency: true }, () => {
+  it("a stopped member can be removed and replaced by a new member, which receives all earlier entries", {
     timeout,
   }, async (t) => {
     const group = await bootstrap(t);
@@ -85,7 +87,7 @@ describe("a group that grows and shrinks", { concurrency: true }, () => {
     assert.deepEqual(await texts(group.logOf(fourth), 3), ["a", "b", "c"]);
   });
 
-  it("a leader that is to be removed transfers leadership, and its successor removes it", {
+  it("a leader that is asked to remove itself transfers leadership, and the new leader removes it", {
     timeout,
   }, async (t) => {
     const group = await bootstrap(t);
@@ -99,7 +101,7 @@ describe("a group that grows and shrinks", { concurrency: true }, () => {
     assert.equal(next.members?.length, 2);
   });
 
-  it("only the leader agrees to postpone a transfer, until it transfers leadership", {
+  it("postponeTransfer returns true only on the leader, and only until a leadership transfer begins", {
     timeout,
   }, async (t) => {
     const group = await bootstrap(t);
@@ -113,7 +115,7 @@ describe("a group that grows and shrinks", { concurrency: true }, () => {
     });
   });
 
-  it("the members survive a restart of the whole group", { timeout }, async (t) => {
+  it("a committed membership change survives a restart of all members", { timeout }, async (t) => {
     const group = await bootstrap(t);
     await group.format(fourth);
     const address = await group.start(fourth);
@@ -125,9 +127,11 @@ describe("a group that grows and shrinks", { concurrency: true }, () => {
     await group.until(() => group.leader);
   });
 
-  it("a change that would leave no responsive majority is refused", { timeout }, async (t) => {
+  it("removing a member is refused if the remaining reachable members would not form a majority", {
+    timeout,
+  }, async (t) => {
     const group = await bootstrap(t);
-    // Whoever leads from now on has never heard from the first member.
+    // Restart without member 1, so that the next leader has never heard from it.
     for (const id of bootstrapIds) await group.stop(id);
     for (const id of bootstrapIds.slice(1)) await group.start(id);
     await group.until(() => {

@@ -10,7 +10,7 @@ import { frameOf, readMessage } from "./message-codec.ts";
 const from = { id: replicaId(2), incarnation: 7 };
 const to = replicaId(3);
 
-/** Mostly small numbers, but any encoded length is possible. */
+/** Generates small numbers, and also large ones, so that varints of any length occur. */
 const number = fc.oneof(fc.nat(300), fc.maxSafeNat());
 const anIndex = number.map(logIndex);
 const aTerm = number.map(term);
@@ -115,7 +115,7 @@ function decode(kind: number, bytes: Uint8Array): Message {
   return readMessage(kind, new ByteReader(bytes), from, to);
 }
 
-/** The message, or `undefined` after a `DecodeError`. Any other exception fails the test. */
+/** Decodes a message, or returns `undefined` on a `DecodeError`. Any other exception fails the test. */
 function decodeIfValid(kind: number, bytes: Uint8Array): Message | undefined {
   try {
     return decode(kind, bytes);
@@ -126,7 +126,7 @@ function decodeIfValid(kind: number, bytes: Uint8Array): Message | undefined {
 }
 
 for (const [kind, arbitrary] of Object.entries(messages)) {
-  test(`a message of kind ${kind} arrives as it was sent`, () => {
+  test(`a Raft ${kind} message is unchanged after encoding and decoding`, () => {
     fc.assert(
       fc.property(arbitrary as fc.Arbitrary<Message>, (message) => {
         assert.deepEqual(decode(frameOf(message).kind, encode(message)), { ...message });
@@ -135,7 +135,7 @@ for (const [kind, arbitrary] of Object.entries(messages)) {
   });
 }
 
-test("a truncated message is refused, or is an append with fewer entries", () => {
+test("a truncated Raft message fails to decode, unless it is an append message cut between two entries", () => {
   let refused = 0;
   fc.assert(
     fc.property(anyMessage, (message) => {
@@ -146,7 +146,8 @@ test("a truncated message is refused, or is an append with fewer entries", () =>
           refused++;
           continue;
         }
-        // A frame carries its length, so an append contains no count of entries and may end after any entry.
+        // An append message has no entry count, because the frame's length implies it. So a cut between two entries
+        // leaves a valid message.
         assert.ok(message.kind === "append" && cut.kind === "append", `${length} bytes of a ${message.kind}`);
         assert.ok(cut.entries.length < message.entries.length);
         assert.deepEqual(cut, { ...message, entries: message.entries.slice(0, cut.entries.length) });
@@ -156,7 +157,7 @@ test("a truncated message is refused, or is an append with fewer entries", () =>
   assert.ok(refused > 0);
 });
 
-test("a message with trailing bytes is refused, or is an append with more entries", () => {
+test("a Raft message with trailing bytes fails to decode, unless they form further entries of an append message", () => {
   fc.assert(
     fc.property(anyMessage, fc.uint8Array({ minLength: 1, maxLength: 9 }), (message, more) => {
       const longer = decodeIfValid(frameOf(message).kind, new Uint8Array([...encode(message), ...more]));
@@ -165,7 +166,7 @@ test("a message with trailing bytes is refused, or is an append with more entrie
   );
 });
 
-test("arbitrary bytes are either a message or a DecodeError", () => {
+test("decoding random bytes either yields a Raft message or throws DecodeError, and never another error", () => {
   const kinds = fc.oneof(fc.integer({ min: 32, max: 38 }), fc.nat(255));
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 60 }),
@@ -183,7 +184,7 @@ test("arbitrary bytes are either a message or a DecodeError", () => {
   assert.ok(valid > 0 && refused > 0, `${valid} valid, ${refused} refused`);
 });
 
-test("an entry after the highest possible index is refused", () => {
+test("an append message fails to decode if an entry's index would exceed the largest safe integer", () => {
   const body = new ByteWriter();
   for (const field of [1, Number.MAX_SAFE_INTEGER, 1, 0, 0, 1, 0]) body.varint(field);
   const append = 34;

@@ -1,6 +1,6 @@
 /**
- * Encodes Raft messages as frames between replicas. The sender, its incarnation and the receiver are known
- * from the connection's hello, so a frame does not contain them.
+ * Encodes Raft messages as frames between replicas. A frame omits the sender, the sender's incarnation and the
+ * receiver, because the connection's handshake (the hello frame) has established them.
  */
 import { present } from "../../lib/assert.ts";
 import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
@@ -43,7 +43,7 @@ const reply = {
 
 type Envelope = "kind" | "from" | "to" | "incarnation" | "term";
 
-/** For each kind of message, the kind of its frame, and the fields that follow its term. */
+/** For each kind of Raft message: the type code of its frame, and the codecs of the fields that follow the term. */
 const formats: {
   readonly [Kind in Message["kind"]]: readonly [
     frame: number,
@@ -90,7 +90,7 @@ const formatsByFrameKind = new Map(
   }),
 );
 
-/** The frame in which this message is sent. */
+/** Returns the frame type (type code and encoder) for sending this Raft message. */
 export function frameOf({ kind }: Message): Outgoing<Message> {
   return present(formatsByFrameKind.get(formats[kind][0]), kind);
 }
@@ -108,7 +108,10 @@ export function readMessage(kind: number, body: ByteReader, from: Sender, to: Re
   return message.kind === "append" ? { ...message, entries: checkedEntries(message) } : message;
 }
 
-/** Gives the entries their indexes. Lists of members are decoded once here, because the core relies on them. */
+/**
+ * Assigns the received entries their indexes, counting from `prevIndex`. Also throws `DecodeError` for a malformed
+ * membership entry, because the Raft core assumes that those are valid.
+ */
 function checkedEntries({ prevIndex, entries }: Extract<Message, { kind: "append" }>): readonly Entry[] {
   if (entries.length > Number.MAX_SAFE_INTEGER - prevIndex)
     throw new DecodeError("an entry has no valid index");

@@ -1,7 +1,7 @@
 /**
- * Connections between replicas. Each replica connects to every other one, and sends only on the connections
- * that it opened. On a connection that it accepted, the hello names the sender. Messages may be lost; Raft
- * repeats them.
+ * Connections between replicas. Each replica connects to every other one, and sends only on the connections that it
+ * opened. It receives on accepted connections, whose first frame (the hello) names the sender. Messages may be lost;
+ * Raft resends them.
  */
 
 import type { Connection } from "../../lib/net/connection.ts";
@@ -20,7 +20,7 @@ export interface ReplicaAddress {
   readonly port: number;
 }
 
-/** The address format in membership entries. */
+/** Formats an address as `host:port`, the form stored in membership entries. */
 export function addressText({ host, port }: Pick<ReplicaAddress, "host" | "port">): string {
   return `${host}:${port}`;
 }
@@ -30,7 +30,10 @@ function parseAddress(text: string): Pick<ReplicaAddress, "host" | "port"> | und
   return host === undefined || port === undefined ? undefined : { host, port: Number(port) };
 }
 
-/** The replicas to connect to: all known ones, and other members whose address is in the log. */
+/**
+ * Returns the replicas to connect to: those in `known`, plus any other member whose address is recorded in the log's
+ * membership.
+ */
 export function peersToDial(
   known: readonly ReplicaAddress[],
   members: Membership,
@@ -46,7 +49,7 @@ export interface PeerEvents {
   message(message: Message): void;
   connected(peer: ReplicaId): void;
   lost(peer: ReplicaId): void;
-  /** Nobody listens at the peer's address any more, so its process has ended. */
+  /** Called when a connection to the peer is refused, which means that its process has exited. */
   gone(peer: ReplicaId): void;
 }
 
@@ -56,8 +59,8 @@ export class Peers {
   readonly #events: PeerEvents;
   readonly #dialers = new Map<ReplicaId, { readonly member: ReplicaAddress; readonly dialer: Dialer }>();
   /**
-   * The newest incarnation of each peer that has connected. Messages of an older incarnation on an old
-   * connection are dropped.
+   * For each peer, its incoming connection and that connection's incarnation number. Only the connection of the newest
+   * incarnation is kept open.
    */
   readonly #accepted = new Map<
     ReplicaId,
@@ -105,7 +108,10 @@ export class Peers {
     this.#dialers.get(message.to)?.dialer.send(frameOf(message), message);
   }
 
-  /** Accept the connection of a replica of this cluster, which has sent its hello. */
+  /**
+   * Accepts a connection from a replica of this cluster. `hello` is the handshake frame in which that replica
+   * identified itself.
+   */
   accept(hello: Hello, connection: Connection): Acceptor {
     const from = { id: replicaId(hello.id), incarnation: hello.incarnation };
     const before = this.#accepted.get(from.id);

@@ -1,8 +1,9 @@
 /**
- * Carries out the core's effects on the disk.
+ * Carries out the Raft core's disk effects: writes, log resets and reads of old entries.
  *
- * Each write has a sequence number, its *ticket*. A ticket is reported once its write and all earlier writes are
- * durable. One group commit completes many writes; only the last ticket is reported, which includes the others.
+ * Each write has a sequence number, its *ticket*. A ticket is reported back to the core once its write and all earlier
+ * writes are durable. One group commit completes many writes. Only the last ticket is then reported, which implies the
+ * earlier ones.
  */
 import { unreachable } from "../../lib/assert.ts";
 import type { Random } from "../../lib/random.ts";
@@ -34,10 +35,13 @@ export class RaftStorage {
   readonly #wal: WriteAheadLog;
   readonly #directory: LogDirectory;
   readonly #host: StorageHost;
-  /** The last ticket that the write-ahead log has completed. */
+  /** The ticket (sequence number) of the last write that the write-ahead log has completed. */
   #logged = 0;
   #reported = 0;
-  /** Tickets whose vote is not yet in the vote record. */
+  /**
+   * The tickets (sequence numbers) of writes that are not durable yet because the separate vote file still has to be
+   * updated.
+   */
   readonly #votes = new Set<number>();
   #recording: Promise<void> = Promise.resolve();
   #resetting: Promise<void> = Promise.resolve();
@@ -93,12 +97,12 @@ export class RaftStorage {
     });
   }
 
-  /** Later writes wait until the log has been reset. */
+  /** Empties the log so that it continues after `base`. Later writes wait until this is done. */
   async #reset({ ticket, base, hardState }: EffectOfKind<"reset">): Promise<void> {
     this.#votes.add(ticket);
     this.#hardState = hardState;
     await this.#wal.reset(base, hardState);
-    // Membership entries from before the reset no longer matter.
+    // Record `base` in place of the newest membership entry, because the reset has discarded all earlier entries.
     this.#recordVote(ticket, hardState, base);
     this.#done(ticket);
   }
@@ -133,7 +137,7 @@ export class RaftStorage {
   }
 
   async #fetch({ peer, from }: EffectOfKind<"fetch">): Promise<void> {
-    // If the entries were compacted meanwhile, the core finds out by itself.
+    // Report no entries if they were compacted meanwhile. The Raft core notices the compaction by itself.
     const entries = (await this.#wal.read(from, logLimits.appendBytes)) ?? [];
     this.#host.step({ kind: "fetched", peer, from, entries });
   }
@@ -144,7 +148,10 @@ export class RaftStorage {
     this.#host.onEvent({ kind: "recovered" });
   }
 
-  /** Exit, so that the next start uses an incarnation above any that the peers know. */
+  /**
+   * Makes this process exit, after ensuring that the next start uses an incarnation number above any that the peers
+   * have seen.
+   */
   async #restartWithNewerIncarnation(newestKnown: number): Promise<void> {
     if (this.#restarting) return;
     this.#restarting = true;
@@ -155,11 +162,14 @@ export class RaftStorage {
     throw new IncarnationOutdated(incarnation, newestKnown);
   }
 
-  /** Close the log. A record that waits for disk space is abandoned. */
+  /**
+   * Closes the write-ahead log. Writes of small files (such as the vote file) that are waiting for disk space are
+   * abandoned.
+   */
   async close(): Promise<void> {
     this.#wal.space.close();
     await this.#wal.close();
-    // The log's last writes may have been votes, and each is then recorded beside the log.
+    // The log's last writes may have contained votes. Wait until those are also in the vote file.
     await this.#recording.catch(() => {});
   }
 }

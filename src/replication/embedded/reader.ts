@@ -1,6 +1,7 @@
 /**
- * Delivers committed entries to the single reader of a member's log, at the reader's pace. If the next entries are in
- * no log any more, the member is behind and needs a snapshot. That is recorded on disk before the reader is notified.
+ * Delivers committed entries to the log's single consumer (the replica's store), as fast as the consumer takes them. If
+ * all replicas have compacted the next entries, this replica is *behind* and needs a snapshot. That state is recorded
+ * on disk before the consumer is notified.
  */
 import { assert, present } from "../../lib/assert.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
@@ -12,11 +13,14 @@ import type { LogDirectory } from "../wal/log-directory.ts";
 import type { WriteAheadLog } from "../wal/write-ahead-log.ts";
 import { clearBehindMark, markBehind } from "./behind-mark.ts";
 
-/** A member stops being eligible to lead when its reader is `most` entries behind, until the lag falls below `again`. */
+/**
+ * A replica stops being eligible to lead when `most` committed entries are waiting to be applied. It is eligible again
+ * when fewer than `again` are.
+ */
 const readerLag = { most: 1_000, again: 100 } as const;
-/** The size of one batch of `committed`. */
+/** The approximate size limit, in bytes, of one batch of entries that `committed` yields. */
 const deliverBytes = 1024 * 1024;
-/** The payload that a reader sees for membership entries. */
+/** Membership entries are delivered to the log's consumer with this empty payload, because they contain no commands. */
 const emptyPayload = new Uint8Array(0);
 
 const payloadOf = ({ kind, payload }: Entry): Uint8Array => (kind === "command" ? payload : emptyPayload);
@@ -37,7 +41,7 @@ export class Reader {
   #reading = false;
   #closed = false;
 
-  /** `next` is the first entry that the store lacks. */
+  /** `next` is the index of the first entry that the store has not applied. */
   constructor(host: ReaderHost, next: LogIndex) {
     this.#host = host;
     this.#next = next;
@@ -49,8 +53,8 @@ export class Reader {
   }
 
   /**
-   * Whether the reader is close enough to the delivered entries for this member to lead. A leader that lags
-   * would delay all clients.
+   * Whether the store applies committed entries promptly enough for this replica to lead. A leader that lags would
+   * delay all clients.
    */
   get keepsUp(): boolean {
     const { delivered, stateMachineReady } = this.#host.raft;
@@ -76,8 +80,8 @@ export class Reader {
           continue;
         }
         const inMemory = log.slice(next, deliverBytes);
-        // Delivered entries are durable and never truncated, so they can be read from disk while the log
-        // continues. They are not compacted before the reader has had them.
+        // Entries up to `delivered` are durable and never truncated, so it is safe to read them from disk while new
+        // entries are appended. Compaction does not remove them before they were consumed.
         const entries = inMemory ?? present(await wal.read(next, deliverBytes), `entry ${next}`);
         const batch = entries.filter((entry) => entry.index <= delivered);
         if (batch.length === 0) continue;
@@ -90,7 +94,10 @@ export class Reader {
     }
   }
 
-  /** Reads delivered entries again (see `OperatedLog`). */
+  /**
+   * Re-reads committed entries, starting at the index `from` (see `OperatedLog`). Returns `undefined` if they were
+   * compacted.
+   */
   async read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
     const {
       raft: { delivered, log },
@@ -115,7 +122,10 @@ export class Reader {
     more.resolve();
   }
 
-  /** All other logs have compacted the entries up to `through`. The reader is notified once that is recorded on disk. */
+  /**
+   * Records that this replica needs a snapshot, because all other replicas have compacted the entries up to `through`.
+   * The consumer is notified once that is on disk.
+   */
   async fallBehind(through: LogIndex): Promise<void> {
     if (this.#behind !== undefined) return;
     const { directory, wal } = this.#host;
@@ -126,7 +136,7 @@ export class Reader {
     this.wake();
   }
 
-  /** Resolves when no write of the behind mark (behind-mark.ts) is in progress. */
+  /** Resolves when no write of `behind.json` (behind-mark.ts) is in progress. */
   async settled(): Promise<void> {
     await this.#fallingBehind;
   }

@@ -3,7 +3,7 @@ import { replicaId } from "../../lib/units.ts";
 import { logLimits } from "../raft/log-limits.ts";
 import { MemberGroup } from "./member.test-support.ts";
 
-test("entries that an installed snapshot includes no longer count as uncommitted", async (t) => {
+test("entries covered by an installed snapshot no longer count towards the leader's limit on uncommitted bytes", async (t) => {
   const group = await MemberGroup.bootstrap([replicaId(1)]);
   t.after(() => group.close());
   const log = await group.until(() => group.leader);

@@ -5,7 +5,10 @@ import type { Append, Message } from "../raft/message.ts";
 import { newProgress } from "../raft/progress.ts";
 import { SpareFollowers } from "./spare-followers.ts";
 
-/** A leader whose followers, numbered from 1, have accepted the first entry in this order. */
+/**
+ * Sets up `SpareFollowers` for a leader with `count` followers. All have accepted the first entry: follower 1 first,
+ * then follower 2, and so on.
+ */
 function leaderOf(t: TestContext, count: number) {
   let now = 100;
   t.mock.method(performance, "now", () => now);
@@ -38,7 +41,7 @@ function leaderOf(t: TestContext, count: number) {
   return { append, accept, pass, progress };
 }
 
-test("the slower follower gets entries in bulk, but gets them at once after the faster follower stops", (t) => {
+test("the leader batches entries for the slower follower, and stops delaying them once that follower is ahead", (t) => {
   const { append, accept, pass } = leaderOf(t, 2);
   assert.deepEqual([append(2), append(3), pass(8)], ["1:2", "1:3", "2:2 2:3"]);
   accept(2, 3);
@@ -46,7 +49,7 @@ test("the slower follower gets entries in bulk, but gets them at once after the 
   assert.equal(append(5), "2:5");
 });
 
-test("neither a new round nor an entry after a pause is delayed", (t) => {
+test("the leader never delays a new heartbeat round, or the first entry after an idle period, for a slow follower", (t) => {
   const { append, pass } = leaderOf(t, 2);
   assert.deepEqual([append(2), append(undefined, 2)], ["1:2", "1:round 2:2 2:round"]);
   assert.equal(append(3, 3), "1:3 2:3");
@@ -54,7 +57,7 @@ test("neither a new round nor an entry after a pause is delayed", (t) => {
   assert.equal(append(4, 3), "1:4 2:4");
 });
 
-test("entries are sent without delay to enough voters for a majority", (t) => {
+test("the leader sends entries without delay to enough voters to form a majority", (t) => {
   const { append, progress } = leaderOf(t, 4);
   assert.equal(append(2), "1:2 2:2");
   Object.assign(progress.get(replicaId(1)) ?? {}, { readiness: "recovering" });

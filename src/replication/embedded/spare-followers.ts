@@ -1,11 +1,11 @@
 /**
- * Sends entries in bulk to the followers that a commit does not need. Of three replicas, the leader and the faster
- * follower are a majority. The other follower gets a stream of entries every `holdMs`, and so wakes up, syncs and
- * answers once for many of them.
+ * Batches the entries for *spare* followers: those that the leader does not need for a majority. With three replicas,
+ * the leader and the faster follower are a majority. The other follower gets its entries only every `holdMs`, so it
+ * wakes up, syncs and answers once for many of them.
  *
- * Messages are only delayed, which Raft allows, and stay in order. An entry after a pause is not delayed, nor is the
- * beginning of a round, so leases and barriers do not wait. If a needed follower stops, one commit takes up to `holdMs`
- * longer. The spare follower is then ahead, and takes its place.
+ * Messages are only delayed, which Raft allows, and stay in order. The first entry after an idle period is not delayed.
+ * Nor is a new heartbeat round, so leases and read barriers do not wait. If a needed follower stops, one commit takes
+ * up to `holdMs` longer. The spare follower is then ahead, and is no longer treated as spare.
  */
 import type { ReplicaId } from "../../lib/units.ts";
 import type { Message } from "../raft/message.ts";
@@ -25,7 +25,7 @@ interface Follower {
 }
 
 export interface SpareFollowersHost {
-  /** The progress of the other members, while this one leads. */
+  /** The replication progress of each follower, or `undefined` if this replica is not the leader. */
   progress(): ReadonlyMap<ReplicaId, Progress> | undefined;
   send(message: Message): void;
 }
@@ -71,8 +71,8 @@ export class SpareFollowers {
   }
 
   /**
-   * Whether the leader has a majority without this follower, counting only voters that are ahead of it or reached the
-   * same index earlier.
+   * Whether the leader can commit without this follower. That is so if the leader and the faster voters form a
+   * majority. A voter is faster if it has accepted a higher index, or the same index earlier.
    */
   #isSpare(id: ReplicaId): boolean {
     const { match, matchedMs } = this.#follower(id);

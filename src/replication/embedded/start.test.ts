@@ -54,8 +54,8 @@ function entries(from: number, terms: readonly number[]): Entry[] {
 }
 
 /**
- * Write entries of these terms, with the last of them as the current term and a vote for `votedFor`, and
- * close the log.
+ * Writes one entry for each of `terms`, and closes the log. The last of the terms is stored as the current term, with a
+ * vote for `votedFor`.
  */
 async function written(terms: readonly number[], votedFor: number | undefined): Promise<void> {
   const { wal } = await start();
@@ -67,7 +67,7 @@ async function written(terms: readonly number[], votedFor: number | undefined): 
   await wal.close();
 }
 
-test("a log that contains the applied entries is opened unchanged", async () => {
+test("at startup, a log that contains the store's last applied entry is opened unchanged", async () => {
   await written([1, 1, 2], 3);
   const { wal, recovered, lost } = await start({ applied: base(3, 2) });
   assert.equal(lost, undefined);
@@ -76,7 +76,7 @@ test("a log that contains the applied entries is opened unchanged", async () => 
   await wal.close();
 });
 
-test("a missing log is replaced by an empty recovering log that follows the applied entries and has a higher incarnation", async () => {
+test("a replica whose log is missing starts in recovery, with an empty log that continues after the store's last applied entry", async () => {
   await written([1, 1, 2], 3);
   await rm(directory.path, { recursive: true });
   const { wal, recovered, incarnation, lost } = await start({ applied: base(3, 2) });
@@ -94,7 +94,7 @@ test("a replica without peers does not start if its log is missing", async () =>
 });
 
 for (const hasNoPeers of [true, false])
-  test(`${hasNoPeers ? "without" : "with"} peers, a log that was cut before the applied entries continues after them, with its members`, async () => {
+  test(`${hasNoPeers ? "without" : "with"} peers, a torn log that ends before the store's last applied entry is reset to continue after that entry, keeping its membership`, async () => {
     await rm(directory.path, { recursive: true });
     await EmbeddedLog.format(
       directory.path,
@@ -115,7 +115,7 @@ for (const hasNoPeers of [true, false])
     );
   });
 
-test("a log that ends before the applied entries counts as lost, and is quarantined", async () => {
+test("an intact log that ends before the store's last applied entry is treated as lost and quarantined", async () => {
   await written([1, 1, 2], 3);
   const { wal, recovered, lost } = await start({ applied: base(5, 2) });
   assert.ok(lost?.setAside !== undefined);
@@ -123,14 +123,14 @@ test("a log that ends before the applied entries counts as lost, and is quaranti
   await wal.close();
 });
 
-test("a log with a different entry at the applied index counts as lost", async () => {
+test("a log is treated as lost if its entry at the store's applied index has a different term", async () => {
   await written([1, 1, 2], 3);
   const { wal, recovered } = await start({ applied: base(3, 1) });
   assert.equal(recovered.recovering, true);
   await wal.close();
 });
 
-test("a log that was behind continues after the copied snapshot, in the snapshot's term", async () => {
+test("after a crash while installing a snapshot, startup resets the log to continue after the snapshot", async () => {
   await written([1, 1, 2], 3);
   await markBehind(directory, 8);
   const { wal, recovered, lost } = await start({ applied: base(9, 4) });
@@ -142,7 +142,7 @@ test("a log that was behind continues after the copied snapshot, in the snapshot
   await wal.close();
 });
 
-test("a log whose uncommitted tail extends past the copied snapshot also continues after the snapshot", async () => {
+test("after a crash while installing a snapshot, startup discards uncommitted log entries beyond the snapshot's index", async () => {
   await written([1, 1, 2, 2, 2], 3);
   await markBehind(directory, 3);
   const { wal, recovered } = await start({ applied: base(4, 3) });
@@ -151,7 +151,7 @@ test("a log whose uncommitted tail extends past the copied snapshot also continu
   await wal.close();
 });
 
-test("a stale behind mark does not make a lost log look like a copied snapshot", async () => {
+test("startup deletes an outdated behind.json, so that a later loss of log entries is not mistaken for a snapshot install", async () => {
   await written([1, 1, 2], 3);
   await markBehind(directory, 2);
   await (await start({ applied: base(3, 2) })).wal.close();
@@ -161,14 +161,14 @@ test("a stale behind mark does not make a lost log look like a copied snapshot",
   await wal.close();
 });
 
-test("the behind mark remains while a snapshot is being copied", async () => {
+test("startup keeps behind.json if the store was still copying a snapshot", async () => {
   await written([1, 1, 2], 3);
   await markBehind(directory, 9);
   await (await start({ applied: base(3, 2), copying: true })).wal.close();
   assert.equal(await readBehindMark(directory), 9);
 });
 
-test("if the vote record is newer than the log, the vote is kept and the log's tail counts as lost", async () => {
+test("if the vote file has a newer term than the log, startup keeps that vote and treats the end of the log as lost", async () => {
   await written([1, 1, 2], 3);
   await writeVote(directory, { term: term(5), votedFor: replicaId(1) });
   for (let boot = 0; boot < 2; boot++) {
@@ -180,7 +180,7 @@ test("if the vote record is newer than the log, the vote is kept and the log's t
   }
 });
 
-test("a recorded vote of the log's current term is kept even if the log lacks it", async () => {
+test("startup restores a vote from the vote file if the log has the same term but no vote", async () => {
   await written([1, 1, 2], undefined);
   await writeVote(directory, { term: term(2), votedFor: replicaId(1) });
   const { wal, recovered } = await start();
@@ -189,7 +189,7 @@ test("a recorded vote of the log's current term is kept even if the log lacks it
   await wal.close();
 });
 
-test("a recorded vote that is older than the log's is ignored", async () => {
+test("startup ignores a vote file with an older term than the log", async () => {
   await written([1, 1, 2], 3);
   await writeVote(directory, { term: term(1), votedFor: replicaId(1) });
   const { wal, recovered } = await start();
@@ -198,7 +198,7 @@ test("a recorded vote that is older than the log's is ignored", async () => {
   await wal.close();
 });
 
-test("a directory of another replica is refused and not changed", async () => {
+test("startup refuses a log directory that belongs to another replica, and leaves it unchanged", async () => {
   const before = await readdir(directory.path);
   await assert.rejects(start({ id: replicaId(3) }), { code: "wrong-data" });
   assert.deepEqual(await readdir(directory.path), before);
@@ -213,7 +213,7 @@ test("a log that lost its newest membership entry is replaced, and its replica m
   await wal.close();
 });
 
-test("a log in which a later leader replaced the membership entry is complete", async () => {
+test("a log is not treated as lost if its last membership entry is missing because a later leader overwrote it", async () => {
   const { wal: first } = await start();
   const payload = encodeMembership(bootstrapMembership([replicaId(2)]));
   const said: Entry = { index: logIndex(3), term: term(5), kind: "membership", payload };

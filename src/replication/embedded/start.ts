@@ -41,8 +41,8 @@ export interface StartedLog {
   readonly recovered: RecoveredLog;
   readonly incarnation: number;
   /**
-   * Why the log was replaced by an empty one, and where the old files are. Set if that happened at this start, or at an
-   * earlier start after which the replica did not recover.
+   * Set if a lost log was replaced by an empty one, at this start or at an earlier one from which the replica has not
+   * yet recovered. Gives the reason, and the directory to which the old files were moved.
    */
   readonly lost: { readonly reason: string; readonly setAside: string | undefined } | undefined;
 }
@@ -53,7 +53,7 @@ export interface StartedLog {
  */
 export async function startLog(options: StartOptions): Promise<StartedLog> {
   let reported = true;
-  // Every attempt opens the log and detects a full disk anew. Report only changes.
+  // Each retry reopens the log and detects the full disk again. Call `options.onRoom` only when the state changes.
   const onRoom = (room: boolean): void => {
     if (room === reported) return;
     reported = room;
@@ -69,7 +69,10 @@ export async function startLog(options: StartOptions): Promise<StartedLog> {
   return started;
 }
 
-/** The process may have ended before it could report the loss. */
+/**
+ * Reported when the log was lost at an earlier start, because that process may have exited before it could report the
+ * loss.
+ */
 const earlierLoss = {
   reason: "The log was lost before an earlier start, and the replica has not recovered since.",
   setAside: undefined,
@@ -98,7 +101,7 @@ async function start(options: StartOptions): Promise<StartedLog> {
   }
 }
 
-/** The log is missing, or a part of it is. */
+/** Thrown when the log, or a part of it, is missing. */
 class IncompleteLogError extends Error {
   override readonly name = "IncompleteLogError";
 }
@@ -121,14 +124,14 @@ async function openLog(options: StartOptions): Promise<Omit<StartedLog, "lost">>
     await wal.close();
     throw error;
   }
-  // The log was changed, so open it again.
+  // `reconcileLog` changed the log, so open it again.
   await wal.close();
   return await openLog(options);
 }
 
 /**
- * Compares the log with the records beside it and with the store. Throws `IncompleteLogError` if a part is missing that only
- * the peers have. Returns whether it had to change the log.
+ * Checks the log against the vote file, `behind.json` and the store's applied entry, and repairs it where possible.
+ * Throws `IncompleteLogError` if a part is missing that only the peers have. Returns whether it changed the log.
  */
 async function reconcileLog(
   options: StartOptions,
@@ -139,27 +142,28 @@ async function reconcileLog(
   const { hardState, newestMembership, lastIndex } = recovered;
   const voted = await readVote(directory);
   const mark = await readMembershipEntry(directory);
-  // If the entry is missing, the log must contain an entry of a later leader, or show that the entry was
-  // there and was replaced.
+  // `mark` identifies the newest membership entry that was written to this log. Its absence is legitimate only if the
+  // log contains an entry of a later leader, or shows that the entry was there and was overwritten.
   if (mark !== undefined && isOlder(endOf(recovered), mark) && isOlder(newestMembership, mark)) {
     throw new IncompleteLogError(
       "The end of the log is missing, including the newest list of the group's members.",
     );
   }
   if (voted !== undefined && isMissingFrom(hardState, voted)) {
-    // The end of the log is missing without a trace. The vote is not lost, but entries that were acknowledged
-    // after it may be, as with a torn tail.
+    // The vote file has a vote that the log lacks, so the end of the log vanished without a trace. Restore the vote,
+    // and treat the log as torn: entries acknowledged after the vote may be lost.
     if (recovered.cut === undefined) await wal.recordCut();
     await new Promise<void>((resolve) => wal.write({ hardState: voted, entries: [] }, resolve));
     return true;
   }
   if (await hasAppliedCutEntries(options, recovered)) {
-    // The peers may have lost these entries too. New entries must not take their indexes, so elections have to count them.
+    // The store applied entries that the log lost, and the peers may have lost them too. Reset the log to continue
+    // after them, so that elections take them into account and new entries cannot reuse their indexes.
     await wal.reset(applied, hardState, recovered.memberships.at(-1)?.members);
     return true;
   }
   if (containsApplied(recovered, applied)) {
-    // Remove an old mark: otherwise a later loss of the log's end would look like the result of copying a
+    // Delete an outdated `behind.json`. Otherwise a later loss of the log's end would look like the result of copying a
     // snapshot.
     if (!copying) await clearBehindMark(directory);
     return false;
@@ -167,11 +171,11 @@ async function reconcileLog(
   const through = await readBehindMark(directory);
   if (through === undefined || through > applied.index) {
     throw new IncompleteLogError(
-      `The log ends at entry ${lastIndex}, but entry ${applied.index} of term ${applied.term} was applied from it.`,
+      `The log ends at entry ${lastIndex}, and lacks entry ${applied.index} of term ${applied.term}, which this replica has already applied.`,
     );
   }
-  // The log was behind, so the store copied a snapshot. The process ended before it could reset the log to
-  // continue after that snapshot. Do it now. Membership entries from before the reset no longer matter.
+  // The store copied a snapshot, but the process exited before it reset the log to continue after that snapshot. Reset
+  // it now. The vote file must then stop referring to a membership entry from before the reset.
   await wal.reset(applied, hardState);
   await writeVote(directory, hardState, applied);
   await clearBehindMark(directory);
@@ -179,8 +183,8 @@ async function reconcileLog(
 }
 
 /**
- * Whether the store has applied entries that were cut from this log's tail. If so, the log's newest membership is still
- * valid.
+ * Whether the store has applied entries that were lost with this log's torn tail. Returns true only if the newest
+ * membership in the log is still valid.
  */
 async function hasAppliedCutEntries(
   { directory, applied, copying, hasNoPeers }: StartOptions,
@@ -188,7 +192,8 @@ async function hasAppliedCutEntries(
 ): Promise<boolean> {
   if (recovered.cut === undefined || applied.index <= recovered.lastIndex) return false;
   if (hasNoPeers) return true;
-  // A snapshot may include changes of members, and a log that ends in another term may show members that were replaced.
+  // The log's membership may be outdated if the store came from a snapshot, which may include membership changes, or if
+  // the log ends in another term than the applied entry.
   const isFromSnapshot = copying || (await readBehindMark(directory)) !== undefined;
   return !isFromSnapshot && endOf(recovered).term === applied.term;
 }
@@ -197,7 +202,10 @@ function endOf({ base, terms, lastIndex }: RecoveredLog): EntryId {
   return { index: lastIndex, term: terms.at(-1)?.term ?? base.term };
 }
 
-/** Whether the log contains the entry that was applied last, or may have had it in a tail that was cut. */
+/**
+ * Whether the log contains the store's last applied entry. Also true if the entry was compacted, or may have been in a
+ * torn tail.
+ */
 function containsApplied({ base, terms, lastIndex, cut }: RecoveredLog, { index, term }: LogBase): boolean {
   if (cut !== undefined || index < base.index) return true;
   if (index > lastIndex) return false;

@@ -25,7 +25,7 @@ const vote = (inTerm: number, votedFor?: number): HardState => {
 
 const file = (): string => join(directory.path, "vote");
 
-/** A full disk, on which no file can be created. */
+/** Simulates a full disk: creating a file fails, but existing files can be overwritten. */
 const full: WalFiles = {
   ...nodeFiles,
   open: (path, how) => {
@@ -41,7 +41,7 @@ test("readVote returns the newest term and vote, or undefined if none was record
   }
 });
 
-test("a full disk prevents only the first vote from being recorded", async () => {
+test("on a full disk the vote file cannot be created, but an existing one can still be updated", async () => {
   await assert.rejects(writeVote(new LogDirectory(directory.path, full), vote(1, 1)), { code: "ENOSPC" });
   assert.equal(await readVote(directory), undefined);
   await writeVote(directory, vote(1, 1));
@@ -50,7 +50,7 @@ test("a full disk prevents only the first vote from being recorded", async () =>
   assert.deepEqual(await readVote(directory), vote(3, 2));
 });
 
-test("an unfinished file is completed by the next write", async () => {
+test("an empty vote file left by a crash reads as no vote, and the next write repairs it", async () => {
   await writeFile(file(), "");
   assert.equal(await readVote(directory), undefined);
   await writeVote(directory, vote(1, 2));
@@ -58,25 +58,26 @@ test("an unfinished file is completed by the next write", async () => {
   assert.equal((await readFile(file())).length, 1024);
 });
 
-test("after a torn write the previous vote is read, and the next write replaces the torn one", async () => {
+test("after a torn write to the vote file, readVote returns the previous vote, and the next write succeeds", async () => {
   await writeVote(directory, vote(1, 1));
   await writeVote(directory, vote(2, 2));
   const bytes = await readFile(file());
-  // The first write went to the second slot, the second write to the first.
+  // Destroy the newer vote. It is in the first 512-byte slot, because the two writes went to the second slot and then
+  // the first.
   await writeFile(file(), bytes.fill(0xa5, 0, 512));
   assert.deepEqual(await readVote(directory), vote(1, 1));
   await writeVote(directory, vote(3, 3));
   assert.deepEqual(await readVote(directory), vote(3, 3));
 });
 
-test("a file without a readable vote is damaged", async () => {
+test("readVote throws WalDamaged if both slots of the vote file are corrupt", async () => {
   await writeVote(directory, vote(1, 1));
   await writeVote(directory, vote(2, 2));
   await writeFile(file(), (await readFile(file())).fill(0x5a));
   await assert.rejects(readVote(directory), WalDamaged);
 });
 
-test("later votes keep the recorded membership entry", async () => {
+test("writing a later vote keeps the membership entry's index and term that the vote file already records", async () => {
   const mark = { index: logIndex(7), term: term(2) };
   assert.equal(await readMembershipEntry(directory), undefined);
   await writeVote(directory, { term: term(2), votedFor: replicaId(1) }, mark);
@@ -85,7 +86,7 @@ test("later votes keep the recorded membership entry", async () => {
   assert.deepEqual(await readMembershipEntry(directory), mark);
 });
 
-test("a log lacks the recorded membership entry if it ends before it, but not if a later leader has replaced it", () => {
+test("isOlder compares log entries by term first, and by index only within a term", () => {
   const mark = { index: logIndex(7), term: term(2) };
   const behind = (index: number, ofTerm: number) =>
     isOlder({ index: logIndex(index), term: term(ofTerm) }, mark);

@@ -1,15 +1,15 @@
 /**
- * A second copy of the newest term and vote, in a file beside the log. The log also contains them, at its
- * end. But a single bad sector there could destroy them together with the last acknowledged entries, and look
- * like a clean end. This record is written after the log's own copy is durable, so at a start it is newer
- * only if the log has lost its end.
+ * The vote file: a second copy of the newest term and vote, beside the log. The log also contains them, at its end. But
+ * a single bad sector there could destroy them together with the last acknowledged entries, and look like a clean end
+ * of the log. The vote file is written only after the log's own copy is durable. So if it is newer than the log at
+ * startup, the log has lost its end.
  *
- * The record also identifies the newest membership entry: a replica that forgot it could be elected by the
+ * The file also identifies the newest membership entry, because a replica that lost that entry could be elected by the
  * wrong voters.
  *
- * A group must be able to elect a leader even on full disks. So the file is created once and then overwritten
- * in place. It has two slots in separate sectors, which are used in turn. A crash can damage only the slot
- * that was being written; the other one holds the previous vote.
+ * Replicas must be able to elect a leader even on full disks. So the file is created once and then overwritten in
+ * place. It has two slots in separate sectors, which are written alternately. A crash can damage only the slot that was
+ * being written; the other one holds the previous vote.
  */
 import { crc32 } from "node:zlib";
 import { logIndex, replicaId, term } from "../../lib/units.ts";
@@ -22,13 +22,17 @@ import { readUint64, viewOf, writeUint64 } from "../wal/segment-format.ts";
 
 const voteFileName = "vote";
 const slotCount = 2;
-/** A sector, which is written completely or not at all. */
+/** Each slot fills one disk sector, which is written completely or not at all. */
 const slotBytes = 512;
 const fileBytes = slotCount * slotBytes;
 
 /**
- * The layout of a slot, little-endian: checksum of the rest; the voted-for id + 1, or 0; the number of the
- * write; the term; index and term of the newest membership entry, or 0.
+ * Byte offsets of a slot's fields, which are little-endian:
+ * - `checksum`: CRC-32 of the rest of the slot
+ * - `votedFor`: the replica id + 1, or 0 for no vote
+ * - `write`: the sequence number of this write
+ * - `term`: the current term
+ * - `members`, `membersTerm`: index and term of the newest membership entry, or 0
  */
 const fieldOffsets = { checksum: 0, votedFor: 4, write: 8, term: 16, members: 24, membersTerm: 32 } as const;
 
@@ -36,13 +40,14 @@ const noMembershipEntry: EntryId = { index: logIndex(0), term: term(0) };
 
 interface Vote extends HardState {
   readonly members: EntryId;
-  /** Counts the writes of the file, from 1. */
+  /** The sequence number of this write to the vote file, from 1. The slot with the higher number is the newer one. */
   readonly write: number;
 }
 
 /**
- * Writes the term and vote, and resolves when they are durable. Needs disk space only for the first write in a
- * directory. Calls must not overlap. `members`: the newest membership entry; if not given, the recorded one is kept.
+ * Writes the term and vote to the vote file, and resolves when they are durable. Only the first write in a directory
+ * needs free disk space. Calls must not overlap. `members` identifies the newest membership entry; if it is omitted,
+ * the file keeps its previous value.
  */
 export async function writeVote(
   directory: LogDirectory,
@@ -80,7 +85,10 @@ export async function readVote(directory: LogDirectory): Promise<HardState | und
   return undefined;
 }
 
-/** The newest membership entry on record; `undefined` if there is none, or if it cannot be read. */
+/**
+ * Reads the index and term of the newest membership entry from the vote file. Returns `undefined` if none is recorded,
+ * or if the file is damaged.
+ */
 export async function readMembershipEntry(directory: LogDirectory): Promise<EntryId | undefined> {
   if (!(await directory.has(voteFileName))) return undefined;
   const vote = newestVote(await directory.withFile(voteFileName, readSlots));
@@ -92,7 +100,7 @@ export function isOlder(one: EntryId, other: EntryId): boolean {
   return one.term < other.term || (one.term === other.term && one.index < other.index);
 }
 
-/** Whether the log must once have held `voted` and no longer does. */
+/** Whether `voted`, from the vote file, is newer than the log's term and vote. If so, the log has lost its end. */
 export function isMissingFrom(log: HardState, voted: HardState): boolean {
   if (voted.term !== log.term) return voted.term > log.term;
   return voted.votedFor !== undefined && voted.votedFor !== log.votedFor;

@@ -1,6 +1,6 @@
 /**
- * Creates a market's log on an external engine (etcd or PostgreSQL). Only the first `up` and `restore` do this. A
- * replica never does, because it cannot tell a new engine from one that has lost its data.
+ * Creates a market's log on an external engine (etcd or PostgreSQL). Only `bazaar restore` and the market's first
+ * `bazaar up` do this. A replica never does, because it cannot tell a new engine from one that has lost its data.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -9,15 +9,17 @@ import type { EntryId } from "../log/port.ts";
 import type { Engine, LogRecord } from "./port/engine.ts";
 import { engineTimes } from "./port/engine-times.ts";
 
-/** Some of the engine's machines may be down: each attempt asks another one. */
+/**
+ * Creating the log is retried, because some etcd or PostgreSQL servers may be down. Each attempt tries another server.
+ */
 const attemptsMax = 20;
 
 const emptyLogBase: EntryId = { index: logIndex(0), term: term(0) };
 
 /**
- * Creates the log, which continues after `base`, an entry that the members' stores include. An existing log that never
- * had a leader is left over from an interrupted creation, and is replaced. Throws `OperatingFailure("wrong-data")` if
- * any other log exists.
+ * Creates an empty log in etcd or PostgreSQL. It continues after `base`, the last entry that the replicas' stores
+ * already include. An existing log that never had a leader is left over from an interrupted creation, and is replaced.
+ * Throws `OperatingFailure("wrong-data")` if any other log exists.
  */
 export async function bootstrapLog(
   engine: Engine,
@@ -39,10 +41,13 @@ export async function bootstrapLog(
   for (let left = attemptsMax; ; left--) {
     try {
       const stored = await engine.read();
-      // An earlier attempt wrote the record, but its response was lost.
+      // This market's log already exists: an earlier attempt created it, but the response was lost.
       if (stored?.cluster === cluster) return;
       if (stored !== undefined && stored.incarnation !== 0)
-        throw new OperatingFailure("wrong-data", "There is a log with this name on the engine already.");
+        throw new OperatingFailure(
+          "wrong-data",
+          "A log with this name already exists in etcd or PostgreSQL. Choose another name in the --log address.",
+        );
       if (await engine.write({ ...record, sequence: (stored?.sequence ?? 0) + 1 }, undefined)) return;
     } catch (error) {
       if (error instanceof OperatingFailure || left <= 1) throw error;

@@ -10,7 +10,7 @@ import { MemoryEngine } from "./memory-engine.test-support.ts";
 const entry = (index: number, of: number) => ({ index: logIndex(index), term: term(of) });
 const lost = (message: RegExp) => (error: unknown) => error instanceof LostLog && message.test(error.message);
 
-test("a member accepts only its market's log, with the entry that it applied last", async () => {
+test("checkHistory throws LostLog if the external log is gone, belongs to another market, or lacks the replica's last applied entry", async () => {
   const shared = new MemoryEngine();
   const engine = shared.connect();
   await assert.rejects(checkHistory(engine, "ours", entry(0, 0)), lost(/is gone/));
@@ -32,5 +32,5 @@ test("bootstrapping replaces an existing log only if that log never had a leader
   const record = present(shared.record, "a record");
   assert.deepEqual([record.cluster, record.sequence], ["repeated", 2]);
   shared.write({ ...record, sequence: 3, incarnation: 7 }, undefined);
-  await assert.rejects(bootstrapLog(engine, "another"), /There is a log with this name/);
+  await assert.rejects(bootstrapLog(engine, "another"), /A log with this name already exists/);
 });

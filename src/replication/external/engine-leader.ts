@@ -1,7 +1,10 @@
 /**
- * What a member does while it leads: it numbers entries, writes them in groups, one write at a time, and *releases*
- * them. An entry is released when the engine has it and no lease can be affected: every live lease has acknowledged it,
- * and the leases of former leaders have expired. Only then may any member deliver it.
+ * The leader's side of a log that is kept in etcd or PostgreSQL (the engine). The leader assigns indexes to entries,
+ * writes them to the engine in batches, one write at a time, and then *releases* them. Replicas may apply only released
+ * entries.
+ *
+ * An entry is released when the engine has stored it and no cache can serve stale data: every holder of a live lease
+ * has acknowledged the entry, and the leases granted by former leaders have expired.
  */
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
@@ -14,27 +17,33 @@ import type { TrimPoint } from "./trim-point.ts";
 
 export interface EngineLeaderHost {
   readonly writer: RecordWriter;
-  /** Called when the entries up to `through` may be delivered. */
+  /** Called when the entries up to the index `through` are committed, so that replicas may apply them. */
   onReleased(through: LogIndex): void;
-  /** Called once, when another member has taken over, or the engine has not confirmed this leadership for too long. */
+  /**
+   * Called once, when another replica has taken over as leader, or when no write to etcd or PostgreSQL has succeeded
+   * for too long.
+   */
   onDeposed(): void;
 }
 
 export class EngineLeader {
   readonly term: Term;
-  /** The newest entry of earlier terms. */
+  /** The index of the last entry that earlier leaders wrote. */
   readonly inherited: LogIndex;
   readonly #host: EngineLeaderHost;
   readonly #leases = new LeaseBook();
   readonly #formerLeasesExpireAt: number;
   readonly #heartbeat: NodeJS.Timeout;
   #nextExpiry: NodeJS.Timeout | undefined;
-  /** This timer runs while a new `released` index waits to be published with the next write of entries. */
+  /**
+   * Pending while a new commit index (`released`) waits to be sent along with the next write of entries. If none comes
+   * in time, this timer writes the index alone.
+   */
   #publishing: NodeJS.Timeout | undefined;
   /** Payloads that were appended but are not yet written to the engine. */
   #queue: Uint8Array[] = [];
   #last: LogIndex;
-  /** The newest entry that the engine has for certain. */
+  /** The index of the newest entry that etcd or PostgreSQL has certainly stored. */
   #durable: LogIndex;
   #released: LogIndex;
   /** When the newest successful write was sent. */
@@ -45,8 +54,8 @@ export class EngineLeader {
   #ended = false;
 
   /**
-   * `record` is the record with which this member has just taken over. `leasesEnded` says that all leases of former
-   * leaders have expired.
+   * `record` is the log record that this replica has just written to become leader, and `sentAt` is when it sent that
+   * write. `leasesEnded` says that all leases of former leaders have expired.
    */
   constructor(host: EngineLeaderHost, record: LogRecord, sentAt: number, leasesEnded: boolean) {
     this.#host = host;
@@ -62,7 +71,7 @@ export class EngineLeader {
     this.#release();
   }
 
-  /** The newest entry, written or not. */
+  /** The index of the newest appended entry, whether or not it has been written to etcd or PostgreSQL. */
   get last(): LogIndex {
     return this.#last;
   }
@@ -81,7 +90,8 @@ export class EngineLeader {
 
   grant(holder: number, fresh: boolean): number | undefined {
     const now = performance.now();
-    // A lease holder must not start from a state that lacks an entry which a former leader may have released.
+    // Grant no lease until all entries of former leaders are committed here. Otherwise the holder could start from a
+    // state that lacks an entry which a former leader has already committed.
     if (this.#ended || this.#released < this.inherited) return undefined;
     const remainingMs = this.#confirmedAt + engineTimes.leaseMs - now;
     return this.#leases.grant(holder, fresh, remainingMs, now, this.#last) ? remainingMs : undefined;
@@ -97,14 +107,17 @@ export class EngineLeader {
     this.#release();
   }
 
-  /** Records the point up to which entries may be removed, without removing any. Resolves to whether the write succeeded. */
+  /**
+   * Writes the log's new start to the log record, without deleting the older entries yet. Resolves to whether the write
+   * succeeded.
+   */
   async trim(point: TrimPoint): Promise<boolean> {
     // Keep this wait inline. In a separate async function, another write could begin before the caller resumes.
     while (this.#writing !== undefined) await this.#writing;
     return !this.#ended && (await this.#write(undefined, point));
   }
 
-  /** Ends the leadership. Entries that are not written yet never will be. */
+  /** Stops acting as leader. Appended entries that have not been written yet are dropped. */
   end(): void {
     this.#ended = true;
     clearInterval(this.#heartbeat);
@@ -112,7 +125,10 @@ export class EngineLeader {
     clearTimeout(this.#publishing);
   }
 
-  /** Tells the other members that they may take over at once. Leases that this leader granted may still be valid. */
+  /**
+   * Steps down, and marks the log as leaderless so that another replica may take over immediately. Leases that this
+   * leader granted may still be valid.
+   */
   async resign(): Promise<void> {
     if (this.#ended) return;
     this.end();
@@ -124,8 +140,9 @@ export class EngineLeader {
   }
 
   /**
-   * Whether this leader wrote the newest record, and knows everything in it. That is not so if an abandoned write took
-   * effect after all. The leader may write the next record only while this is true.
+   * Whether the newest log record is from this leader's term, and ends at the entry that this leader knows to be
+   * durable. That is false if a write that was given up took effect after all. The leader may write the next record
+   * only while this is true.
    */
   get #isCurrent(): boolean {
     const { newest } = this.#host.writer;
@@ -137,8 +154,8 @@ export class EngineLeader {
   }
 
   /**
-   * Defers the next write to the end of this turn of the event loop. By then, the entries that the last write released
-   * have made room for waiting commands, which join the next write instead of the one after it.
+   * Defers the next write to the end of this turn of the event loop. By then, the last write's commit has let waiting
+   * commands into the queue, so they join the next write instead of the one after it.
    */
   #schedule(): void {
     if (this.#scheduled || this.#writing !== undefined || this.#ended) return;
@@ -202,7 +219,7 @@ export class EngineLeader {
     return this.#ended || this.unconfirmedMs > engineTimes.unconfirmedMs;
   }
 
-  /** Builds the successor of the newest record, with these changes. */
+  /** Builds the next log record to write: a copy of the newest one, with this leader's progress and with `changes`. */
   #record(changes: Partial<LogRecord>, last = this.#durable, size = 0): LogRecord {
     const before = this.#host.writer.newest;
     return {
@@ -215,7 +232,10 @@ export class EngineLeader {
     };
   }
 
-  /** Releases the entries that no lease blocks, and does so again when the next lease expires. */
+  /**
+   * Commits the durable entries that all lease holders have acknowledged. If a lease blocks further entries, tries
+   * again when that lease expires.
+   */
   #release(): void {
     if (this.#ended) return;
     const now = performance.now();

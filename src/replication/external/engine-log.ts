@@ -1,10 +1,11 @@
 /**
- * The replicated log on an external engine, which keeps the entries on a majority of its own machines. So several
- * machines can run one market, and none of them keeps a part of the log that the others need.
+ * The replicated log, kept in an external *engine* (etcd or PostgreSQL) that stores the entries on a majority of its
+ * own servers. This lets several machines run one market, because none of them holds a part of the log that the others
+ * need.
  *
- * The members share one record (engine.ts). The leader replaces it with every write. A member that sees no new record
- * for a second takes over by writing one of the next term. It relies on no clock but its own, and only to decide when to
- * try: which of two writers succeeds is decided by the engine.
+ * The replicas share one *log record* on the engine (engine.ts), which the leader replaces with every write. A replica
+ * that sees no new record for a second takes over by writing a record with a higher term. It uses only its own clock,
+ * and only to decide when to try. The engine decides which of two competing writes succeeds.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -24,29 +25,35 @@ import { RecordWriter } from "./record-writer.ts";
 import { trimPoint } from "./trim-point.ts";
 
 export interface EngineLogOptions {
-  /** The engine's driver, which is closed together with the log. */
+  /** The driver for etcd or PostgreSQL. Closing the log also closes the driver. */
   readonly engine: Engine;
-  /** The id of the market, which bootstrapped the log (bootstrap-log.ts). */
+  /** The id of the market that the log belongs to. It was written when the log was created (bootstrap-log.ts). */
   readonly cluster: string;
   readonly id: ReplicaId;
-  /** A number that is different at every start of this member. */
+  /** A number that is different each time this replica's process starts. */
   readonly incarnation: number;
-  /** All members, this one included. They count in no majority, because the engine keeps the log. */
+  /**
+   * The ids of all order replicas, including this one. They do not vote or form majorities, because etcd or PostgreSQL
+   * replicates the log.
+   */
   readonly members: readonly ReplicaId[];
   /** The last entry that the store includes durably. */
   readonly applied: EntryId;
-  /** While the log is larger than this, entries are removed although a minority of the members still needs them. */
+  /**
+   * A size limit in bytes. While the log is larger, old entries are removed even if a minority of the replicas still
+   * needs them.
+   */
   readonly keptBytes: number;
   readonly random: Random;
   readonly onEvent: (event: EngineLogEvent) => void;
   /**
-   * Whether this member is fit to lead. It is called many times a second. `last-resort` means that it should lead only
-   * if no other member does.
+   * Says whether this replica is fit to be leader. It is called many times a second. `last-resort` means that it should
+   * lead only if no other replica does.
    */
   readonly fitness: () => "fit" | "last-resort" | "unfit";
   /**
-   * Called, after this log has been closed, if the engine has lost data or now holds a different log. Reopening the log
-   * shows whether entries that the store has applied were lost.
+   * Called if etcd or PostgreSQL has lost data or now holds a different log. This `EngineLog` is already closed by
+   * then. Reopening it shows whether entries that the store has applied were lost.
    */
   readonly onWentBack: () => void;
 }
@@ -78,14 +85,20 @@ export class EngineLog implements OperatedLog {
   #leader: EngineLeader | undefined;
   #leadership: Leadership;
   #listener: (leadership: Leadership) => void = () => {};
-  /** A random part of the time that this member waits before it takes over. */
+  /**
+   * How long the leader must be silent before this replica tries to take over. It is randomized, like Raft's election
+   * timeout.
+   */
   #patienceMs: number;
   #busy = false;
   #polledAt = performance.now();
   #trimmedAt = performance.now();
-  /** When this member last resigned because another should lead. */
+  /** When this replica last resigned as leader to let a fitter replica lead. */
   #gaveWayAt = Number.NEGATIVE_INFINITY;
-  /** The next leadership check. All barriers that are requested before it begins share it. */
+  /**
+   * The queued check of whether this replica still leads. All read barriers that are requested before the check starts
+   * share it.
+   */
   #nextCheck: Promise<boolean> | undefined;
   #check: Promise<unknown> = Promise.resolve();
   #published = logIndex(0);
@@ -111,7 +124,10 @@ export class EngineLog implements OperatedLog {
     this.#ticker = setInterval(() => this.#tick(), tickMs);
   }
 
-  /** Waits until the engine answers. Throws `LostLog` unless it has this market's log, with the entry that the store applied last. */
+  /**
+   * Opens the log, waiting until etcd or PostgreSQL answers. Throws `LostLog` unless it holds this market's log,
+   * including the store's last applied entry.
+   */
   static async open(options: EngineLogOptions): Promise<EngineLog> {
     const { cluster, applied, onEvent } = options;
     const engine = observeEngine(options.engine, (reason) => onEvent({ kind: "engine-refuses", reason }));
@@ -156,7 +172,7 @@ export class EngineLog implements OperatedLog {
     return this.#leader === undefined ? "follower" : "leader";
   }
 
-  /** The engine's own machines keep the log, so this member cannot lose it. */
+  /** These are constants here: etcd or PostgreSQL keeps the log, so this replica cannot lose or tear it. */
   readonly recovering = undefined;
   readonly inDoubt = false;
   readonly membersCommitted = true;
@@ -182,7 +198,7 @@ export class EngineLog implements OperatedLog {
     this.#members = members;
   }
 
-  /** Whether the store's disk has space. Without it, this member does not lead. */
+  /** Reports whether the store's disk has free space. A leader without free space resigns. */
   setReaderHasRoom(room: boolean): void {
     this.#readerHasRoom = room;
     if (!room && this.#leader !== undefined) void this.#resign(this.#leader);
@@ -192,7 +208,8 @@ export class EngineLog implements OperatedLog {
     grant: (holder, fresh) => this.#leader?.grant(holder, fresh),
     acknowledge: (holder, through) => this.#leader?.acknowledge(holder, through),
     end: (holder) => this.#leader?.endLease(holder),
-    // Leadership changes only when the leader stops, and then its connections to the holders are closed already.
+    // Leases are never recalled: leadership changes only when the leader stops, and its connections to lease holders
+    // are closed by then.
     onRecall: () => {},
   };
 
@@ -214,14 +231,20 @@ export class EngineLog implements OperatedLog {
     return index;
   }
 
-  /** Every member delivers only what its leader released. So it is enough to see that this member still leads. */
+  /**
+   * Returns the index that a linearizable read must wait for. Replicas apply only entries that the leader has released,
+   * so it is enough to confirm that this replica still leads.
+   */
   async barrier(): Promise<LogIndex> {
     const leader = this.#leader;
     if (leader === undefined || this.#closed) throw notLeaderFailure();
     const answered = await this.#checkLeadership();
     if (this.#leader !== leader) throw notLeaderFailure();
     if (!answered)
-      throw new OperatingFailure("unavailable", "The engine that keeps the log does not answer.");
+      throw new OperatingFailure(
+        "unavailable",
+        "The database that keeps the log (etcd or PostgreSQL) does not answer.",
+      );
     const { released } = this.#reader;
     return released > leader.inherited ? released : leader.inherited;
   }
@@ -235,8 +258,8 @@ export class EngineLog implements OperatedLog {
   }
 
   /**
-   * Resolves when the log is known to have this entry, or is closed. Call it before using a state copied from another
-   * replica, which may not have noticed yet that the engine has lost the entry.
+   * Resolves when etcd or PostgreSQL is confirmed to have `entry`, or when this log is closed. Call it before using a
+   * snapshot copied from another replica, which may not have noticed yet that the entry was lost.
    */
   async confirm(entry: EntryId): Promise<void> {
     const { engine, cluster } = this.#options;
@@ -256,7 +279,10 @@ export class EngineLog implements OperatedLog {
     return Promise.resolve();
   }
 
-  /** Only records this member's progress. The leader removes old entries based on the progress of all members. */
+  /**
+   * Removes nothing itself, but publishes that this replica no longer needs the entries up to `through`. The leader
+   * removes old entries based on what all replicas have published.
+   */
   compact(through: LogIndex): void {
     if (this.#closed || through <= this.#published) return;
     this.#published = through;
@@ -276,7 +302,9 @@ export class EngineLog implements OperatedLog {
     await this.#options.engine.close();
   }
 
-  /** Handles an engine that has lost data: stops all work at once, and writes nothing more. */
+  /**
+   * Called when etcd or PostgreSQL turns out to have lost data. Stops all work immediately, and writes nothing more.
+   */
   #wentBack(): void {
     this.#writer.close();
     if (this.#leader !== undefined) this.#stopLeading(this.#leader);
@@ -291,8 +319,8 @@ export class EngineLog implements OperatedLog {
   }
 
   /**
-   * Reads the engine's record to check who leads, and resolves to whether the engine answered. The request is always
-   * sent after the call: calls during a request share the next request.
+   * Reads the log record from etcd or PostgreSQL to check who leads, and resolves to whether there was an answer. The
+   * read is always sent after this call, so that it is fresh: calls made while a read is in flight share the next read.
    */
   #checkLeadership(): Promise<boolean> {
     this.#nextCheck ??= this.#check.then(() => {
@@ -313,21 +341,25 @@ export class EngineLog implements OperatedLog {
     return true;
   }
 
-  /** Only followers watch. A leader would get its own records back, and its next write tells if it still leads. */
+  /**
+   * Subscribes to new log records, and returns a function that unsubscribes. Only followers subscribe. A leader would
+   * just get its own records back, and learns from its next write whether it still leads.
+   */
   #watch(): () => void {
     return this.#options.engine.watch((record) => this.#writer.see(record));
   }
 
-  /** Handles a record that another member has written. */
+  /** Handles a new log record that another replica has written. */
   #news(record: LogRecord): void {
-    // Another member may have led on a rolled-back log before this member noticed the rollback.
+    // Detect a rolled-back log even if the record looks new: another replica may have led on that log before this one
+    // noticed the rollback.
     if (record.last < this.#reader.released || isOtherMarketsLog(record, this.#options.cluster)) {
       this.#wentBack();
       return;
     }
     this.#patienceMs = this.#randomPatience();
     if (this.#leader !== undefined) this.#stopLeading(this.#leader);
-    // Entries that this member appended, but that are not in the log by now, will never be committed.
+    // Entries that this replica appended as leader, but that are not in the log by now, will never be committed.
     this.#pendingAppends.forgetFrom(logIndex(record.last + 1));
     this.#reader.release(record.released);
     this.#announce();
@@ -355,7 +387,8 @@ export class EngineLog implements OperatedLog {
         void this.#exclusively(() => this.#trim());
       return;
     }
-    // A member that lags or is hard to reach lets others go first, and leads only if nobody does.
+    // A replica that lags or is hard to reach waits longer before taking over, so it leads only if no other replica
+    // does.
     const isReady = isSuited && this.#readerHasRoom;
     const patienceMs = this.#patienceMs + (isReady ? 0 : 2 * engineTimes.silenceMs);
     const isVacant = newest.leader === undefined;
@@ -381,7 +414,7 @@ export class EngineLog implements OperatedLog {
 
   async #takeOver(): Promise<void> {
     const before = this.#writer.newest;
-    // Read the record first: this member may simply have missed a newer one.
+    // Re-read the log record first: the leader may be alive, and this replica may simply have missed its last write.
     if (!(await this.#writer.refresh()) || this.#writer.newest !== before || this.#closed) return;
     const { cluster, id: leader, incarnation } = this.#options;
     const sentAt = performance.now();
@@ -425,7 +458,8 @@ export class EngineLog implements OperatedLog {
   #currentLeadership(): Leadership {
     const { term: current, leader } = this.#writer.newest;
     const leading = this.#leader !== undefined;
-    // After this member has lost the leadership, its own record may still be the newest.
+    // After this replica has lost the leadership, the newest log record may still name it as leader. Report no leader
+    // then.
     return { term: current, leader: leader === this.#options.id && !leading ? undefined : leader, leading };
   }
 
@@ -439,7 +473,7 @@ export class EngineLog implements OperatedLog {
     this.#listener(now);
   }
 
-  /** Removes entries that the members no longer need. */
+  /** Removes old log entries that the replicas no longer need. */
   async #trim(): Promise<void> {
     this.#trimmedAt = performance.now();
     const { engine, keptBytes, onEvent } = this.#options;
@@ -451,7 +485,8 @@ export class EngineLog implements OperatedLog {
       const progress = this.#members.map((id) => Number(known.get(`${progressPrefix}${id}`) ?? 0));
       const point = await trimPoint(engine, record, progress, keptBytes);
       if (point !== undefined && !(await leader.trim(point))) return;
-      // This also removes what an earlier leader had no time to remove.
+      // Delete even if the log's start has not moved: an earlier leader may have stopped before it deleted its trimmed
+      // entries.
       const { index: through } = (point ?? record).base;
       if (point !== undefined) onEvent({ kind: "compacted", through });
       await engine.removeChunks(through);
@@ -462,8 +497,8 @@ export class EngineLog implements OperatedLog {
 }
 
 /**
- * Terms advance by a random step. Otherwise a leader on an engine that was rolled back would repeat a term, and replicas
- * would take its entries for the lost ones.
+ * A new leader increases the term by a random step of up to this size. With steps of 1, a leader on a rolled-back etcd
+ * or PostgreSQL would reuse a term, and replicas would mistake its entries for the lost ones.
  */
 const termStepMax = 1_000_000;
 

@@ -1,4 +1,7 @@
-/** Delivers released entries to the single reader of a member's log, at the reader's pace. */
+/**
+ * Reads committed entries from etcd or PostgreSQL, and delivers them to the log's single consumer (the replica's store)
+ * as fast as the consumer takes them.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
@@ -8,27 +11,33 @@ import type { Chunk, Engine } from "./port/engine.ts";
 import { engineLimits, engineTimes } from "./port/engine-times.ts";
 import type { RecordWriter } from "./record-writer.ts";
 
-/** A member whose reader lacks more entries than this lets others lead. */
+/** A replica that has this many committed entries still to apply lets other replicas lead. */
 const lagMax = 1_000;
-/** A member also lets others lead if its reader needs longer than this for one batch: its disk hangs, or is very slow. */
+/**
+ * A replica also lets others lead if applying one batch of entries takes longer than this, because then its disk hangs
+ * or is very slow.
+ */
 const stuckMs = 1_000;
 
 export class EngineReader {
   readonly #engine: Engine;
   readonly #writer: RecordWriter;
   readonly #pendingAppends: PendingAppends;
-  /** Undelivered entries that this member appended as leader, cached so that it need not read them back from the engine. */
+  /**
+   * Undelivered entries that this replica appended as leader, cached so that it need not read them back from etcd or
+   * PostgreSQL.
+   */
   #own: LogEntry[] = [];
   #next: LogIndex;
   #released = logIndex(0);
   #behind: LogIndex | undefined;
   #more: PromiseWithResolvers<void> = Promise.withResolvers();
   #isReading = false;
-  /** When the reader got the batch that it is working on. */
+  /** When the consumer was handed the batch of entries that it is still applying. `undefined` between batches. */
   #givenAt: number | undefined;
   #closed = false;
 
-  /** `next` is the first entry that the store lacks. */
+  /** `next` is the index of the first entry that the store has not applied. */
   constructor(engine: Engine, writer: RecordWriter, pendingAppends: PendingAppends, next: LogIndex) {
     this.#engine = engine;
     this.#writer = writer;
@@ -36,7 +45,7 @@ export class EngineReader {
     this.#next = next;
   }
 
-  /** The newest entry that may be delivered. */
+  /** The commit index: entries up to here may be delivered. */
   get released(): LogIndex {
     return this.#released;
   }
@@ -95,7 +104,10 @@ export class EngineReader {
     }
   }
 
-  /** Reads delivered entries again (see `OperatedLog`). */
+  /**
+   * Re-reads committed entries, starting at the index `from` (see `OperatedLog`). Returns `undefined` if they were
+   * removed.
+   */
   async read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
     const chunks = await this.#engine.chunks(logIndex(from - 1), Math.min(maxBytes, engineLimits.readBytes));
     const entries = this.#releasedIn(chunks, from);
@@ -126,8 +138,8 @@ export class EngineReader {
   }
 
   /**
-   * Fetches released entries from `#next` on. Empty if the engine has none now: it may be unreachable, or has removed
-   * them.
+   * Fetches committed entries from etcd or PostgreSQL, starting at `#next`. Returns an empty list if the server is
+   * unreachable, or the entries were removed.
    */
   async #fetch(): Promise<readonly LogEntry[]> {
     const from = this.#next;

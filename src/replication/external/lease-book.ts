@@ -1,6 +1,7 @@
 /**
- * The leases that one leader has granted, and which entries they hold back. A lease is counted from a write that the
- * engine accepted: whoever takes over does so after that write, and waits for as long as a lease can last.
+ * Tracks the cache leases that one leader has granted, and which entries cannot be committed until their holders
+ * acknowledge them. A lease's duration is counted from a write that etcd or PostgreSQL accepted. That is safe because a
+ * new leader can take over only after that write, and then waits for the maximum lease duration.
  */
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
@@ -16,8 +17,8 @@ export class LeaseBook {
   readonly #leases = new Map<number, Lease>();
 
   /**
-   * Grants or renews a lease of `remainingMs`. `last`: the newest entry; a new holder need not acknowledge anything up to
-   * it. Returns whether the holder has a lease now.
+   * Grants a new lease (`fresh`) or renews one, for `remainingMs`. Returns whether that succeeded. `last` is the index
+   * of the newest entry: a new holder need not acknowledge entries up to it.
    */
   grant(holder: number, fresh: boolean, remainingMs: number, now: number, last: LogIndex): boolean {
     const held = this.#leases.get(holder);
@@ -42,7 +43,7 @@ export class LeaseBook {
     this.#leases.delete(holder);
   }
 
-  /** The newest entry up to `index` that no live lease holds back. */
+  /** Returns the highest index, at most `index`, that all holders of live leases have acknowledged. */
   limit(index: LogIndex, now: number): LogIndex {
     let limit: number = index;
     for (const { expiresAt, acknowledged } of this.#leases.values())
@@ -50,7 +51,7 @@ export class LeaseBook {
     return logIndex(limit);
   }
 
-  /** When the next lease expires; `undefined`: there is none. */
+  /** Returns when the next live lease expires, or `undefined` if there is none. */
   nextExpiry(now: number): number | undefined {
     let next: number | undefined;
     for (const { expiresAt } of this.#leases.values())

@@ -1,4 +1,6 @@
-/** A group of three engine logs over connections to one engine, for the conformance suite. */
+/**
+ * Runs three `EngineLog` replicas that share one engine (etcd, PostgreSQL or in-memory), for the log conformance tests.
+ */
 import assert from "node:assert/strict";
 import { seededRandom } from "../../lib/random.ts";
 import { logIndex, replicaId, term } from "../../lib/units.ts";

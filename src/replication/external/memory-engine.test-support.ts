@@ -1,6 +1,6 @@
 /**
- * An engine within one process. Each member has a connection of its own, which can be cut, and can lose, delay and
- * repeat requests and answers as a network does.
+ * An in-memory stand-in for etcd or PostgreSQL. Each replica has its own connection, which can be cut, and can lose,
+ * delay and duplicate requests and answers as a network does.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "../../lib/random.ts";
@@ -11,7 +11,10 @@ export interface NetworkFaults {
   readonly random: Random;
   /** The longest delay of a request, and of its answer. */
   readonly delayMs: number;
-  /** The probability that a request is lost, that its answer is, and that a write arrives a second time, later. */
+  /**
+   * The probability of each of three faults: a request is lost, its answer is lost, or a write arrives a second time,
+   * later.
+   */
   readonly loss: number;
 }
 

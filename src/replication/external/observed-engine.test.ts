@@ -4,7 +4,10 @@ import { logIndex } from "../../lib/units.ts";
 import { MemoryEngine } from "./memory-engine.test-support.ts";
 import { observeEngine } from "./observed-engine.ts";
 
-/** An engine whose `removeChunks` fails with the message `words()`, and succeeds if that is undefined. */
+/**
+ * Sets up an observed engine whose `removeChunks` fails with the message that `words()` returns, or succeeds if it
+ * returns `undefined`.
+ */
 function refusing(t: TestContext, words: () => string | undefined) {
   const clock = { ms: 0 };
   t.mock.method(performance, "now", () => clock.ms);
@@ -22,7 +25,7 @@ function refusing(t: TestContext, words: () => string | undefined) {
   return { clock, engine, reports, trimAfter };
 }
 
-test("failures that alternate between the engine's machines are reported once a minute each", async (t) => {
+test("when errors from several etcd or PostgreSQL servers alternate, each distinct message is reported once a minute", async (t) => {
   let calls = 0;
   const { reports, trimAfter } = refusing(t, () => `machine ${calls++ % 3} is down`);
   for (let i = 0; i < 1_200; i++) await trimAfter(50);
@@ -31,7 +34,7 @@ test("failures that alternate between the engine's machines are reported once a 
   assert.equal(reports.length, 4);
 });
 
-test("a repeatedly failing kind of request is reported as a problem until it succeeds or is no longer made", async (t) => {
+test("problem() returns the error of a request that keeps failing, until that request succeeds or is no longer made", async (t) => {
   let words: string | undefined = "permission denied";
   const { clock, engine, trimAfter } = refusing(t, () => words);
   await trimAfter(0);

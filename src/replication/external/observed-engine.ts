@@ -1,18 +1,21 @@
 /**
- * Wraps an engine so that every failure is reported, even if the caller ignores it. Callers repeat a failed request
- * many times a second, so each message is reported once a minute at most.
+ * Wraps an etcd or PostgreSQL driver so that every failure is reported, even if the caller ignores it. Callers retry a
+ * failed request many times a second, so each distinct message is reported at most once a minute.
  */
 import type { Engine } from "./port/engine.ts";
 
 const reportAgainMs = 60_000;
 /** At most this many distinct messages are reported in a minute. Further ones differ mostly in the server's address. */
 const messagesMax = 8;
-/** A call that has failed for this long is a problem, not a lost message or an election of the engine. */
+/**
+ * A method that has kept failing for this long is reported as a problem. Shorter failures may be just a lost message,
+ * or an election in etcd or PostgreSQL.
+ */
 const persistentFailureMs = 2_000;
 
 /**
- * Failures further apart than this belong to separate streaks. Even the rarest call, which trims the log, is more
- * frequent.
+ * Failures further apart than this belong to separate streaks. It is longer than the interval of the rarest request
+ * (trimming the log).
  */
 const gapMsMax = 15_000;
 
@@ -26,13 +29,13 @@ interface FailureStreak {
 }
 
 export interface ObservedEngine extends Engine {
-  /** The engine's error message, if some kind of request keeps failing. */
+  /** The error message from etcd or PostgreSQL, if some kind of request keeps failing. */
   problem(): string | undefined;
 }
 
 /**
- * A streak ends if no failure follows for long: the method is no longer being called, for example after a change of
- * leader.
+ * Whether no further failure has followed for so long that the method is evidently no longer being called, for example
+ * after a change of leader.
  */
 const isStreakOver = ({ lastAt, gapMs }: FailureStreak, now: number): boolean =>
   now - lastAt > 2 * gapMs + 1_000;
@@ -58,7 +61,7 @@ export function observeEngine(engine: Engine, report: (message: string) => void)
     report(message);
   };
 
-  /** Returns the original promise, so that observing a call adds no latency. */
+  /** Records whether `call` succeeds or fails. Returns the original promise, so that observing adds no latency. */
   const observed = <T>(method: keyof Engine, call: Promise<T>): Promise<T> => {
     call.then(
       () => streaks.delete(method),

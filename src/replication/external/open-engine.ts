@@ -9,10 +9,11 @@ import { type EngineAddress, parseEngineUrl } from "./port/engine-url.ts";
 import { PostgresEngine } from "./postgres/postgres-engine.ts";
 
 /**
- * `url` must have passed `parseEngineUrl`. Throws the system's error if a file that it names cannot be read.
+ * Creates the driver for `url`, which must be valid according to `parseEngineUrl`. Throws the system's error if a TLS
+ * file named in the URL cannot be read.
  *
- * A machine that does not answer within `timeoutMs` is considered down. Writes that were already accepted may take longer
- * while etcd elects a leader, and are then repeated.
+ * A server that does not answer within `timeoutMs` is considered down. While etcd elects a leader, an accepted write
+ * may take longer than that; it is then retried.
  */
 export function openEngine(url: string, timeoutMs = 1_000): Engine {
   const address = parseEngineUrl(url);
@@ -35,7 +36,7 @@ export function openEngine(url: string, timeoutMs = 1_000): Engine {
       replicatedExternally: options.has("replication"),
       optionalTls: mode === "allow" || mode === "prefer" ? mode : undefined,
       channelBinding: (["prefer", "require"] as const).find((one) => one === options.get("channel_binding")),
-      // libpq waits at least two seconds.
+      // As in libpq, the connect timeout is at least two seconds.
       connectTimeoutMs:
         connectSeconds === undefined ? undefined : Math.max(Number(connectSeconds), 2) * 1_000,
       applicationName: options.get("application_name"),
@@ -46,8 +47,8 @@ export function openEngine(url: string, timeoutMs = 1_000): Engine {
 }
 
 /**
- * TLS modes weaker than `verify-full` do not check the host name. They check the certificate only if the address names
- * a certificate authority.
+ * Builds Node's TLS options. Modes weaker than `verify-full` do not check the host name, and check the certificate only
+ * if the URL names a certificate authority.
  */
 function tlsOf({ options }: EngineAddress, mode: TlsMode): ConnectionOptions {
   const [ca, cert, key] = (["ca", "cert", "key"] as const).map((name) => {

@@ -1,7 +1,10 @@
 /**
- * Caches the log's record for one member, and determines the outcome of each write. The reply to a write can be lost.
- * Then the stored record tells whether the write happened, because nobody else can write a record of the same leader
- * and sequence. If it did not happen yet, it is repeated unchanged: only one of the attempts can succeed.
+ * Reads, caches and writes the log record in etcd or PostgreSQL for one replica, and determines the outcome of each
+ * write.
+ *
+ * If the reply to a write is lost, the stored record tells whether the write happened, because no other replica can
+ * write a record with the same leader and sequence. If it has not happened yet, it is repeated unchanged: only one of
+ * the attempts can succeed.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { DurationHistogram } from "../../lib/duration-histogram.ts";
@@ -15,23 +18,29 @@ function isSameWrite(a: LogRecord, b: LogRecord): boolean {
 }
 
 export interface RecordEvents {
-  /** Called with a new record that another member has written. */
+  /** Called with a new log record that another replica has written. */
   news(record: LogRecord): void;
-  /** Called when the engine becomes reachable or unreachable. */
+  /** Called when etcd or PostgreSQL becomes reachable or unreachable. */
   reachable(isReachable: boolean): void;
-  /** Called if the engine has lost the record, or returns an older one than before. The writer is already closed. */
+  /**
+   * Called if etcd or PostgreSQL has lost the log record, or returns an older one than before. The `RecordWriter` is
+   * already closed by then.
+   */
   wentBack(): void;
 }
 
 export class RecordWriter {
-  /** How long each successful write took, repetitions included. */
+  /** The latencies of successful writes, including retries. */
   readonly durations = new DurationHistogram();
   readonly #engine: Engine;
   readonly #events: RecordEvents;
   #newest: LogRecord;
   /** When the newest record was first seen. */
   #newsAt = performance.now();
-  /** The record that this member is writing. A watch or a read may return it before the reply to the write arrives. */
+  /**
+   * The log record that this replica is currently writing. A watch or a read may return it before the reply to the
+   * write arrives.
+   */
   #pending: LogRecord | undefined;
   #answeredAt = performance.now();
   #isReachable = true;
@@ -43,12 +52,12 @@ export class RecordWriter {
     this.#events = events;
   }
 
-  /** The newest record that this member has seen. */
+  /** The newest log record that this replica has seen. */
   get newest(): LogRecord {
     return this.#newest;
   }
 
-  /** The size of the entries that the log still has, roughly. */
+  /** The approximate size of the entries that have not been trimmed from the log. */
   get keptBytes(): number {
     return this.#newest.bytes - this.#newest.baseBytes;
   }
@@ -58,7 +67,10 @@ export class RecordWriter {
     return performance.now() - this.#newsAt;
   }
 
-  /** Takes note of a record. Older ones are ignored: `watch` may repeat them. */
+  /**
+   * Adopts a log record from a read or a watch, if it is newer than the cached one. `watch` may deliver old records
+   * again.
+   */
   see(record: LogRecord): void {
     if (record.sequence <= this.#newest.sequence || this.#closed) return;
     if (this.#pending !== undefined && isSameWrite(record, this.#pending)) return;
@@ -66,14 +78,14 @@ export class RecordWriter {
     this.#events.news(record);
   }
 
-  /** Reads the record. Resolves to whether the engine answered. */
+  /** Re-reads the log record into the cache. Resolves to whether etcd or PostgreSQL answered. */
   async refresh(): Promise<boolean> {
     const record = await this.#read();
     if (record !== undefined) this.see(record);
     return record !== undefined && !this.#closed;
   }
 
-  /** Reads the record. Returns `undefined` if the engine does not answer, or was rolled back. */
+  /** Reads the log record. Returns `undefined` if etcd or PostgreSQL does not answer, or was rolled back. */
   async #read(): Promise<LogRecord | undefined> {
     const before = this.#newest;
     const record = await this.#engine.read().catch(() => null);
@@ -86,8 +98,9 @@ export class RecordWriter {
   }
 
   /**
-   * Writes the record that follows the newest one, with the chunk. Resolves to whether that happened. Also resolves to
-   * false once `isPointless()` while the engine does not answer: then the outcome stays unknown.
+   * Writes the next log record together with `chunk`, retrying until the outcome is known. Resolves to whether the
+   * write took effect. Retrying stops when `isPointless()` returns true; the result is then false, although the outcome
+   * is unknown.
    */
   async write(record: LogRecord, chunk: Chunk | undefined, isPointless: () => boolean): Promise<boolean> {
     this.#pending = record;
@@ -127,7 +140,7 @@ export class RecordWriter {
     this.#closed = true;
   }
 
-  /** Reports the engine as unreachable if it has not answered for too long. Call this regularly. */
+  /** Reports etcd or PostgreSQL as unreachable if it has not answered for too long. Call this regularly. */
   reportSilence(): void {
     if (!this.#isReachable || performance.now() - this.#answeredAt < engineTimes.lostMs) return;
     this.#isReachable = false;

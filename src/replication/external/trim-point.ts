@@ -5,9 +5,11 @@ import { type Chunk, type Engine, type LogRecord, lastIndexOf } from "./port/eng
 export type TrimPoint = Pick<LogRecord, "base" | "baseBytes">;
 
 /**
- * Returns the last entry to remove, which becomes the record's new base, or `undefined` if nothing can be removed.
- * `progress` has the durable index of each member. Entries that any member needs are kept, up to `keptBytes`. Beyond
- * that size the oldest are removed, provided that two members have them durably; the other members will copy the state.
+ * Returns the last entry to trim from the log, which becomes its new base, or `undefined` if nothing can be trimmed.
+ * `progress` lists, for each replica, the index up to which its store is durable.
+ *
+ * Entries that any replica still needs are kept, as long as the log is within `keptBytes`. Beyond that size the oldest
+ * are trimmed, provided that two replicas have applied them durably. The other replicas must then copy a snapshot.
  */
 export async function trimPoint(
   engine: Pick<Engine, "chunks">,

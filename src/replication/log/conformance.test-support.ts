@@ -1,6 +1,6 @@
 /**
- * The conformance suite for adapters of the log port. An adapter provides a group of three members that can
- * be crashed and restarted; the suite checks the contract of `port.ts`.
+ * The conformance tests that every implementation of `ReplicatedLog` must pass. An implementation provides a group of
+ * three members that can be crashed and restarted. The tests check the contract in `port.ts`.
  */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
@@ -11,7 +11,9 @@ import { defineLeaseTests } from "./leases.test-support.ts";
 import type { ReplicatedLog } from "./port.ts";
 import { type Rule, tryRule } from "./trial.test-support.ts";
 
-/** If a rule is broken, a test may wait for ever; it must fail instead. */
+/**
+ * The time limit of each test, in milliseconds. Without it, a bug could make a test wait forever instead of failing.
+ */
 const timeout = 60_000;
 
 function appendAll(log: ReplicatedLog, fence: Term, payloads: readonly string[]): void {
@@ -22,57 +24,66 @@ function appendAll(log: ReplicatedLog, fence: Term, payloads: readonly string[])
 
 export function describeLog(name: string, open: () => Promise<LogGroup>): void {
   // The tests mostly wait for elections and leases, so several run at once.
-  describe(`${name} keeps the contract of the log port`, { concurrency: 6 }, () => {
-    const keeps = (what: string, rule: Rule): void => {
+  describe(`${name} fulfils the contract of the ReplicatedLog interface`, { concurrency: 6 }, () => {
+    const contractTest = (what: string, rule: Rule): void => {
       it(what, { timeout }, ({ signal }) => tryRule(open, rule, signal));
     };
 
-    keeps("gives every member the same entries in the order of their appends", async (group) => {
-      const leader = await group.leader();
-      const payloads = Array.from({ length: 50 }, (_, i) => `entry ${i}`);
-      appendAll(leader, leader.leadership.term, payloads);
-      const lists = await Promise.all(group.members().map((member) => take(member, 50)));
-      for (const list of lists) {
+    contractTest(
+      "every member delivers the same entries, in the order in which they were appended",
+      async (group) => {
+        const leader = await group.leader();
+        const payloads = Array.from({ length: 50 }, (_, i) => `entry ${i}`);
+        appendAll(leader, leader.leadership.term, payloads);
+        const lists = await Promise.all(group.members().map((member) => take(member, 50)));
+        for (const list of lists) {
+          assert.deepEqual(
+            list.map((entry) => text(entry.payload)),
+            payloads,
+          );
+          assert.deepEqual(
+            list.map((entry) => entry.index),
+            lists[0]?.map((entry) => entry.index),
+          );
+        }
+      },
+    );
+
+    contractTest(
+      "entries have consecutive indexes, and delivery begins after the requested index",
+      async (group) => {
+        const leader = await group.leader();
+        appendAll(leader, leader.leadership.term, ["a", "b", "c", "d"]);
+        const all: LogIndex[] = [];
+        for await (const batch of leader.committed(logIndex(0))) {
+          all.push(...batch.map((entry) => entry.index));
+          if (all.length >= 4 && (all.at(-1) ?? 0) >= leader.commitIndex) break;
+        }
         assert.deepEqual(
-          list.map((entry) => text(entry.payload)),
-          payloads,
+          all,
+          all.map((_, i) => i + 1),
         );
-        assert.deepEqual(
-          list.map((entry) => entry.index),
-          lists[0]?.map((entry) => entry.index),
-        );
-      }
-    });
+        const [first] = await take(leader, 1, logIndex((all.at(-1) ?? 0) - 1));
+        assert.equal(first && text(first.payload), "d");
+      },
+    );
 
-    keeps("numbers entries without a gap, and begins after the requested index", async (group) => {
-      const leader = await group.leader();
-      appendAll(leader, leader.leadership.term, ["a", "b", "c", "d"]);
-      const all: LogIndex[] = [];
-      for await (const batch of leader.committed(logIndex(0))) {
-        all.push(...batch.map((entry) => entry.index));
-        if (all.length >= 4 && (all.at(-1) ?? 0) >= leader.commitIndex) break;
-      }
-      assert.deepEqual(
-        all,
-        all.map((_, i) => i + 1),
-      );
-      const [first] = await take(leader, 1, logIndex((all.at(-1) ?? 0) - 1));
-      assert.equal(first && text(first.payload), "d");
-    });
+    contractTest(
+      "the token passed to append is delivered once, and only on the member that appended",
+      async (group) => {
+        const leader = await group.leader();
+        leader.append(bytes("mine"), leader.leadership.term, 42);
+        for (const member of group.members()) {
+          const [entry] = await take(member, 1);
+          assert.equal(entry?.token, member === leader ? 42 : undefined);
+        }
+        const [again] = await take(leader, 1);
+        assert.equal(again && text(again.payload), "mine");
+        assert.equal(again?.token, undefined);
+      },
+    );
 
-    keeps("returns the token once, and only to the member that appended", async (group) => {
-      const leader = await group.leader();
-      leader.append(bytes("mine"), leader.leadership.term, 42);
-      for (const member of group.members()) {
-        const [entry] = await take(member, 1);
-        assert.equal(entry?.token, member === leader ? 42 : undefined);
-      }
-      const [again] = await take(leader, 1);
-      assert.equal(again && text(again.payload), "mine");
-      assert.equal(again?.token, undefined);
-    });
-
-    keeps("has one reader at a time", async (group) => {
+    contractTest("a second concurrent reader of committed entries is refused", async (group) => {
       const leader = await group.leader();
       leader.append(bytes("a"), leader.leadership.term, 1);
       for await (const _ of leader.committed(logIndex(0))) {
@@ -82,8 +93,8 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
       assert.equal((await take(leader, 1)).length, 1);
     });
 
-    keeps(
-      "refuses an append whose fence is not the current leadership, and appends nothing",
+    contractTest(
+      "an append on a follower, or with the wrong term, is refused and appends nothing",
       async (group) => {
         const leader = await group.leader();
         const follower = group.members().find((member) => !member.leadership.leading);
@@ -98,15 +109,18 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
       },
     );
 
-    keeps("answers a barrier with an index that covers everything delivered before", async (group) => {
-      const leader = await group.leader();
-      appendAll(leader, leader.leadership.term, ["a", "b", "c"]);
-      const seen = await take(leader, 3);
-      const index = await leader.barrier();
-      assert.ok(index >= (seen.at(-1)?.index ?? 0));
-    });
+    contractTest(
+      "a read barrier returns an index that includes every entry delivered before",
+      async (group) => {
+        const leader = await group.leader();
+        appendAll(leader, leader.leadership.term, ["a", "b", "c"]);
+        const seen = await take(leader, 3);
+        const index = await leader.barrier();
+        assert.ok(index >= (seen.at(-1)?.index ?? 0));
+      },
+    );
 
-    keeps("refuses a barrier on a follower with a definite error", async (group) => {
+    contractTest("a follower refuses a read barrier with a definite error", async (group) => {
       await group.leader();
       const follower = group.members().find((member) => !member.leadership.leading);
       assert.ok(follower);
@@ -116,21 +130,24 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
       );
     });
 
-    keeps("returns the index and the term of an appended entry", async (group) => {
-      const leader = await group.leader();
-      const { term: ours } = leader.leadership;
-      const indexes = ["a", "b", "c"].map((payload, i) => leader.append(bytes(payload), ours, i + 1));
-      for (const member of group.members()) {
-        const entries = await take(member, 3);
-        assert.deepEqual(
-          entries.map((entry) => [entry.index, entry.term, text(entry.payload)]),
-          indexes.map((index, i) => [index, ours, ["a", "b", "c"][i]]),
-        );
-      }
-    });
+    contractTest(
+      "entries are delivered with the index that append returned, and the leader's term",
+      async (group) => {
+        const leader = await group.leader();
+        const { term: ours } = leader.leadership;
+        const indexes = ["a", "b", "c"].map((payload, i) => leader.append(bytes(payload), ours, i + 1));
+        for (const member of group.members()) {
+          const entries = await take(member, 3);
+          assert.deepEqual(
+            entries.map((entry) => [entry.index, entry.term, text(entry.payload)]),
+            indexes.map((index, i) => [index, ours, ["a", "b", "c"][i]]),
+          );
+        }
+      },
+    );
 
-    keeps(
-      "keeps delivered entries when the leader crashes, and continues under another leader",
+    contractTest(
+      "delivered entries survive a crash of the leader, and a new leader continues the log",
       async (group) => {
         const leader = await group.leader();
         appendAll(leader, leader.leadership.term, ["a", "b"]);
@@ -148,7 +165,7 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
       },
     );
 
-    keeps("keeps delivered entries when every member crashes", async (group) => {
+    contractTest("delivered entries survive a crash of all members", async (group) => {
       const leader = await group.leader();
       const payloads = Array.from({ length: 20 }, (_, i) => `entry ${i}`);
       appendAll(leader, leader.leadership.term, payloads);
@@ -164,23 +181,26 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
       }
     });
 
-    keeps("serves a reader from the beginning although other readers are far ahead", async (group) => {
-      const leader = await group.leader();
-      const large = "x".repeat(50_000);
-      appendAll(
-        leader,
-        leader.leadership.term,
-        Array.from({ length: 100 }, (_, i) => `${i} ${large}`),
-      );
-      await take(leader, 100);
-      const again = await take(leader, 100);
-      assert.deepEqual(
-        again.map((entry) => Number.parseInt(text(entry.payload), 10)),
-        Array.from({ length: 100 }, (_, i) => i),
-      );
-    });
+    contractTest(
+      "the log can be read again from the beginning after 5 MB of entries were delivered",
+      async (group) => {
+        const leader = await group.leader();
+        const large = "x".repeat(50_000);
+        appendAll(
+          leader,
+          leader.leadership.term,
+          Array.from({ length: 100 }, (_, i) => `${i} ${large}`),
+        );
+        await take(leader, 100);
+        const again = await take(leader, 100);
+        assert.deepEqual(
+          again.map((entry) => Number.parseInt(text(entry.payload), 10)),
+          Array.from({ length: 100 }, (_, i) => i),
+        );
+      },
+    );
 
-    keeps("ends its readers when it is closed", async (group) => {
+    contractTest("closing the log ends the iteration over committed entries", async (group) => {
       const leader = await group.leader();
       const reading = (async () => {
         for await (const _ of leader.committed(leader.commitIndex));
@@ -190,6 +210,6 @@ export function describeLog(name: string, open: () => Promise<LogGroup>): void {
       assert.equal(await reading, "ended");
     });
 
-    defineLeaseTests(keeps);
+    defineLeaseTests(contractTest);
   });
 }

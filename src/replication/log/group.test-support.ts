@@ -18,7 +18,7 @@ export interface LogGroup {
 export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 export const text = (payload: Uint8Array): string => new TextDecoder().decode(payload);
 
-/** The first `count` entries after `after` that have a payload. */
+/** Reads the first `count` committed entries after the index `after`, skipping entries with an empty payload. */
 export async function take(
   log: ReplicatedLog,
   count: number,

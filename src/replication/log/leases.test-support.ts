@@ -17,7 +17,7 @@ let lastHolder = 0;
 class LeaseHolder {
   readonly #log: ReplicatedLog;
   readonly #number: number;
-  /** The holder may rely on the lease until then. */
+  /** The time, by `performance.now`, until which the holder may rely on its lease. */
   until: number;
 
   private constructor(log: ReplicatedLog, number: number, until: number) {
@@ -26,7 +26,7 @@ class LeaseHolder {
     this.until = until;
   }
 
-  /** Get a new lease as soon as the leader grants any. */
+  /** Requests a new lease repeatedly, until the leader grants one. */
   static fresh(group: Trial, leader: ReplicatedLog): Promise<LeaseHolder> {
     return group.until(() => {
       const number = ++lastHolder;
@@ -36,7 +36,7 @@ class LeaseHolder {
     });
   }
 
-  /** Returns whether the lease is still live. */
+  /** Renews the lease. Returns false if it has already expired. */
   renew(): boolean {
     const askedAt = performance.now();
     const remainingMs = this.#log.leases.grant(this.#number, false);
@@ -45,8 +45,8 @@ class LeaseHolder {
   }
 
   /**
-   * Renew the lease as often as front-ends do, up to `times` times, until `given` settles or the lease has
-   * expired.
+   * Renews the lease at the same interval as front-ends do, up to `times` times. Stops early when the promise `given`
+   * resolves or the lease has expired.
    */
   async keep(given: Promise<unknown>, times: number): Promise<void> {
     const over = given.then(() => true);
@@ -64,7 +64,7 @@ class LeaseHolder {
   }
 }
 
-/** When the member delivers its next entry after `after`. */
+/** Waits until `member` delivers an entry after the index `after`, and returns the time at which it did. */
 async function nextDeliveryTime(member: ReplicatedLog, after = logIndex(0)): Promise<number> {
   await take(member, 1, after);
   return performance.now();
@@ -74,9 +74,9 @@ function append(leader: ReplicatedLog, payload: string): LogIndex {
   return leader.append(bytes(payload), leader.leadership.term, 1);
 }
 
-export function defineLeaseTests(keeps: (what: string, rule: Rule) => void): void {
-  keeps(
-    "delivers no entry before a live lease has acknowledged it, however often the lease is renewed",
+export function defineLeaseTests(contractTest: (what: string, rule: Rule) => void): void {
+  contractTest(
+    "no entry is delivered before a lease holder acknowledges it, as long as the lease is renewed",
     async (group) => {
       const leader = await group.leader();
       const holder = await LeaseHolder.fresh(group, leader);
@@ -91,8 +91,8 @@ export function defineLeaseTests(keeps: (what: string, rule: Rule) => void): voi
     },
   );
 
-  keeps(
-    "waits until an unacknowledged lease has expired, and does not renew it afterwards",
+  contractTest(
+    "an entry that a lease holder does not acknowledge is delivered only after the lease expires",
     async (group) => {
       const leader = await group.leader();
       const holder = await LeaseHolder.fresh(group, leader);
@@ -105,44 +105,54 @@ export function defineLeaseTests(keeps: (what: string, rule: Rule) => void): voi
     },
   );
 
-  keeps("does not apply an acknowledgement to later entries", async (group) => {
-    const leader = await group.leader();
-    const holder = await LeaseHolder.fresh(group, leader);
-    const first = append(leader, "a");
-    append(leader, "b");
-    const second = nextDeliveryTime(leader, first);
-    holder.acknowledge(first);
-    assert.ok((await second) >= holder.until);
-  });
-
-  keeps("needs no acknowledgement from a fresh holder for earlier entries", async (group) => {
-    const leader = await group.leader();
-    const former = await LeaseHolder.fresh(group, leader);
-    const index = append(leader, "a");
-    const given = nextDeliveryTime(leader);
-    const fresh = await LeaseHolder.fresh(group, leader);
-    former.acknowledge(index);
-    // Renew for as long as this takes: if the entry had to wait for the fresh holder, this would never end.
-    await fresh.keep(given, Number.POSITIVE_INFINITY);
-    await given;
-  });
-
-  keeps("does not wait for a released lease, and does not renew it", async (group) => {
-    const leader = await group.leader();
-    let isInTime = false;
-    // If the entry comes after the lease would have expired anyway, it proves nothing. On a busy machine that
-    // happens, so try again.
-    while (!isInTime) {
+  contractTest(
+    "a lease holder's acknowledgement of one entry does not unblock later entries",
+    async (group) => {
+      const leader = await group.leader();
       const holder = await LeaseHolder.fresh(group, leader);
-      const index = append(leader, "a");
-      holder.end();
-      assert.equal(holder.renew(), false);
-      isInTime = (await nextDeliveryTime(leader, logIndex(index - 1))) < holder.until;
-    }
-  });
+      const first = append(leader, "a");
+      append(leader, "b");
+      const second = nextDeliveryTime(leader, first);
+      holder.acknowledge(first);
+      assert.ok((await second) >= holder.until);
+    },
+  );
 
-  keeps(
-    "does not deliver the entry under a later leader either before the lease has expired",
+  contractTest(
+    "a new lease holder need not acknowledge entries appended before its lease began",
+    async (group) => {
+      const leader = await group.leader();
+      const former = await LeaseHolder.fresh(group, leader);
+      const index = append(leader, "a");
+      const given = nextDeliveryTime(leader);
+      const fresh = await LeaseHolder.fresh(group, leader);
+      former.acknowledge(index);
+      // Keep renewing until the entry is delivered. If the log wrongly waited for the new holder's acknowledgement, the
+      // test would time out.
+      await fresh.keep(given, Number.POSITIVE_INFINITY);
+      await given;
+    },
+  );
+
+  contractTest(
+    "a lease that its holder has given up blocks no entry, and cannot be renewed",
+    async (group) => {
+      const leader = await group.leader();
+      let isInTime = false;
+      // A delivery after the lease would have expired anyway proves nothing. That can happen on a busy machine, so try
+      // again.
+      while (!isInTime) {
+        const holder = await LeaseHolder.fresh(group, leader);
+        const index = append(leader, "a");
+        holder.end();
+        assert.equal(holder.renew(), false);
+        isInTime = (await nextDeliveryTime(leader, logIndex(index - 1))) < holder.until;
+      }
+    },
+  );
+
+  contractTest(
+    "a new leader delivers no unacknowledged entry until the old leader's leases have expired",
     async (group) => {
       const leader = await group.leader();
       const holder = await LeaseHolder.fresh(group, leader);
@@ -156,8 +166,8 @@ export function defineLeaseTests(keeps: (what: string, rule: Rule) => void): voi
     },
   );
 
-  keeps(
-    "answers a later leader's barrier with an index that covers all remaining entries of earlier terms",
+  contractTest(
+    "a new leader's read barrier includes all surviving entries of earlier terms",
     async (group) => {
       const leader = await group.leader();
       await LeaseHolder.fresh(group, leader);
@@ -174,7 +184,7 @@ export function defineLeaseTests(keeps: (what: string, rule: Rule) => void): voi
     },
   );
 
-  keeps("grants leases only on the leader", async (group) => {
+  contractTest("followers grant no leases", async (group) => {
     await group.leader();
     for (const { leadership, leases } of group.members()) {
       if (!leadership.leading) assert.equal(leases.grant(++lastHolder, true), undefined);

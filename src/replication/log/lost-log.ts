@@ -1,8 +1,8 @@
 import { OperatingFailure } from "../../lib/failure.ts";
 
 /**
- * The log lacks entries that were committed, and no member can provide them. A market that continued from it would sell
- * their units again. The message says what was found; the order service adds what an operator can do.
+ * Thrown when the log lacks committed entries, and no replica can provide them. A market that continued from such a log
+ * would sell the same units again. The message says what was found; the order replica adds advice for the operator.
  */
 export class LostLog extends OperatingFailure {
   constructor(message: string, cause?: unknown) {

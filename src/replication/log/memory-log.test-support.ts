@@ -1,7 +1,7 @@
 /**
- * The log port within one process: for tests of its users, and as its simplest implementation. All members
- * share one array, so an entry is on a majority as soon as it is appended, and "durable" means that the group
- * object still exists. Entries wait only for leases, and nothing is ever compacted.
+ * An in-memory `ReplicatedLog`, for testing code that uses a log, and as the simplest implementation of the interface.
+ * All members share one array, so an entry is on a majority as soon as it is appended, and "durable" means that the
+ * group object still exists. Commits wait only for leases, and nothing is ever compacted.
  */
 import { assert } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -18,7 +18,10 @@ interface StoredEntry {
 }
 
 interface Lease {
-  /** The member that granted the lease. Holder numbers are unique only for each member. */
+  /**
+   * The member that granted the lease. It is part of the lease's identity, because different members may use the same
+   * holder number.
+   */
   readonly by: MemoryLog;
   readonly holder: number;
   /** When the lease has certainly expired. This is later than its holder believes. */
@@ -33,13 +36,13 @@ export class MemoryLogGroup {
   readonly #now: () => number;
   readonly #entries: StoredEntry[] = [];
   readonly #members = new Set<MemoryLog>();
-  /** Includes leases of former leaders, which hold back commits too. */
+  /** All unexpired leases, including those that former leaders granted, because they block commits too. */
   readonly #leases = new Set<Lease>();
   #commit = 0;
   #settling: NodeJS.Timeout | undefined;
   #term: Term = term(0);
   #leader: ReplicaId | undefined;
-  /** The number of entries when the term began. */
+  /** The length of the log when the current term began. */
   #termStart = 0;
 
   /** `now` is a monotonic clock in milliseconds. */
@@ -47,7 +50,7 @@ export class MemoryLogGroup {
     this.#now = now;
   }
 
-  /** The number of committed entries, which readers may be given. */
+  /** The number of committed entries. Only these are delivered to readers. */
   get commit(): number {
     return this.#commit;
   }
@@ -57,7 +60,7 @@ export class MemoryLogGroup {
     return this.#commit >= this.#termStart;
   }
 
-  /** Starts a member, which remembers nothing but the log. */
+  /** Starts a member. It has no state besides the shared log. */
   join(id: ReplicaId): MemoryLog {
     const member = new MemoryLog(id, this);
     this.#members.add(member);
@@ -89,7 +92,7 @@ export class MemoryLogGroup {
     return logIndex(this.#entries.length);
   }
 
-  /** Committed entries after the first `after`, at most one batch. */
+  /** Returns one batch of the committed entries that follow the index `after`. */
   read(after: number): readonly StoredEntry[] {
     return this.#entries.slice(after, Math.min(after + entriesPerBatch, this.#commit));
   }
@@ -118,7 +121,10 @@ export class MemoryLogGroup {
     this.updateCommit();
   }
 
-  /** Commit everything that no live lease holds back, and check again when the next lease expires. */
+  /**
+   * Commits all entries that the holders of live leases have acknowledged, and checks again when the next lease
+   * expires.
+   */
   updateCommit(): void {
     clearTimeout(this.#settling);
     const now = this.#now();
@@ -250,7 +256,7 @@ export class MemoryLog implements ReplicatedLog {
 
   announce(): void {
     this.#listener(this.leadership);
-    // Wake those who wait for a barrier of the old term, so that they are refused.
+    // Wake pending `barrier` calls from the old term, so that they reject.
     this.wake();
   }
 

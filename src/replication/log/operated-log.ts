@@ -1,31 +1,34 @@
-/** The extra interface of a log that a replica's status, metrics and archive need, beyond `ReplicatedLog`. */
+/**
+ * Extends `ReplicatedLog` with what an order replica needs for its status report, its metrics and archiving the log.
+ */
 import type { DurationCounts } from "../../lib/duration-histogram.ts";
 import type { LogIndex, ReplicaId } from "../../lib/units.ts";
 import type { LogEntry, ReplicatedLog } from "./port.ts";
 
 export interface OperatedLog extends ReplicatedLog {
-  /** A number that is different at every start of this member. */
+  /** A number that is different each time this replica's process starts. */
   readonly incarnation: number;
   readonly role: "leader" | "follower" | "pre-candidate" | "candidate";
   readonly lastIndex: LogIndex;
-  /** If this member lost its log and is recovering, what it waits for. */
+  /** If this replica is recovering from a lost log, a description of what it is waiting for. Otherwise `undefined`. */
   readonly recovering: string | undefined;
-  /** Whether the end of the log was cut off, and the member has not caught up since. */
+  /** Whether a torn end of the log was cut off at startup, and this replica has not caught up with a leader since. */
   readonly inDoubt: boolean;
   /** The members of the group, or `undefined` if this member does not know them. */
   readonly members: readonly { readonly id: ReplicaId; readonly role: "voter" | "learner" }[] | undefined;
   readonly membersCommitted: boolean;
   /** Whether there is disk space for entries. */
   readonly hasRoom: boolean;
-  /** The error message of an external engine, if some kind of request to it keeps failing. */
+  /** The error message from etcd or PostgreSQL, if the log is kept there and some kind of request keeps failing. */
   readonly engineProblem?: string | undefined;
-  /** How long the disk has completed no write although some are pending. */
+  /** How long writes have been pending without the disk completing any of them. */
   readonly writePendingMs: number;
   /** The size of the log, and how long its writes took. */
   readonly stats: { readonly bytes: number; readonly writes: DurationCounts };
   /**
-   * Reads delivered entries again, from `from` on: about `maxBytes`, and at least one unless the engine has none now.
-   * `undefined`: `from` was compacted. Rejects if the disk or the engine fails.
+   * Re-reads committed entries, starting at the index `from`. Returns about `maxBytes` of entries, and at least one
+   * entry unless an external engine cannot provide any yet. Returns `undefined` if that index was compacted. Rejects if
+   * the disk or the engine fails.
    */
   read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined>;
 }

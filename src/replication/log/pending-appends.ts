@@ -1,4 +1,7 @@
-/** The entries that this member appended and has not yet delivered: their tokens and their total size. */
+/**
+ * Tracks the entries that this replica has appended and not yet delivered: the token that the caller passed to `append`
+ * for each, and their total size.
+ */
 import type { LogIndex, Term } from "../../lib/units.ts";
 import type { CommittedEntry } from "./port.ts";
 
@@ -21,7 +24,10 @@ export class PendingAppends {
     this.#bytes += appended.bytes;
   }
 
-  /** The token of a committed entry, if it is the same entry that was appended here. Returned only once. */
+  /**
+   * Stops tracking a committed entry, and returns the token that it was appended with. Returns `undefined` if this
+   * replica did not append it, or if the token was already taken.
+   */
   takeToken({ index, term }: Pick<CommittedEntry, "index" | "term">): number | undefined {
     const appended = this.#appended.get(index);
     if (appended === undefined) return undefined;
@@ -29,12 +35,12 @@ export class PendingAppends {
     return appended.term === term ? appended.token : undefined;
   }
 
-  /** The entries from `index` on were removed from the log. */
+  /** Stops tracking the entries at `index` and later, because they were removed from the log. */
   forgetFrom(index: LogIndex): void {
     for (const [at, appended] of this.#appended) if (at >= index) this.#forget(at, appended);
   }
 
-  /** The store includes all entries up to `index`, so they will not be delivered any more. */
+  /** Stops tracking the entries up to `index`, because a snapshot includes them and they will never be delivered. */
   forgetThrough(index: LogIndex): void {
     for (const [at, appended] of this.#appended) if (at <= index) this.#forget(at, appended);
   }

@@ -25,14 +25,14 @@ export interface EntryId {
 }
 
 export interface LogEntry extends EntryId {
-  /** The payload. It is empty for the log's internal entries, which readers ignore. */
+  /** The entry's content. It is empty for the log's internal entries, which readers must ignore. */
   readonly payload: Uint8Array;
 }
 
 export interface CommittedEntry extends LogEntry {
   /**
-   * The token that this member passed to `append` for this entry, unless it has restarted since. Only the
-   * first reader that is given the entry gets it.
+   * The number that this member passed to `append` to recognize the entry later. `undefined` if another member appended
+   * the entry, if this one has restarted since, or if the entry was delivered before.
    */
   readonly token: number | undefined;
 }
@@ -52,18 +52,21 @@ export interface Leadership {
  */
 export interface Leases {
   /**
-   * Grant a lease, or renew it. `fresh`: a new lease. Its holder number must never have been used before, and
-   * it need not acknowledge entries that were appended earlier. Without `fresh` the lease must still be live.
+   * Grants a new lease (`fresh`), or renews one that is still live. A new lease needs a `holder` number that was never
+   * used before. Its holder need not acknowledge entries that were appended earlier.
    *
-   * Returns for how many milliseconds from now the holder may rely on the lease. `undefined` if no lease can
-   * be granted; a lease that was to be renewed has then ended.
+   * Returns for how many milliseconds from now the holder may rely on the lease, or `undefined` if no lease can be
+   * granted. A failed renewal means that the lease has ended.
    */
   grant(holder: number, fresh: boolean): number | undefined;
-  /** The holder has processed all entries up to here. */
+  /** Reports that the lease holder has processed all entries up to the index `through`. */
   acknowledge(holder: number, through: LogIndex): void;
-  /** The holder has released its lease. */
+  /** Reports that the holder has given up its lease. */
   end(holder: number): void;
-  /** Called before a leadership transfer: every holder should release its lease. Supports one listener. */
+  /**
+   * Registers a listener that is called before a leadership transfer, when every holder should give up its lease. Only
+   * one listener is supported.
+   */
   onRecall(listener: () => void): void;
 }
 
@@ -74,59 +77,59 @@ export interface ReplicatedLog {
   /** The highest index that this member knows to be committed. */
   readonly commitIndex: LogIndex;
 
-  /** Called at every change of `leadership`, in order. Supports one listener. */
+  /** Registers a listener that is called at every change of `leadership`, in order. Only one listener is supported. */
   onLeadership(listener: (leadership: Leadership) => void): void;
 
   /**
-   * Append one entry, and return its index at once. If it is committed, `committed` returns it with `token`.
-   * If leadership changes first, the caller cannot know whether it will be committed (*indefinite*).
+   * Appends one entry, and returns its index immediately. `fence` is the term in which the caller believes that this
+   * member leads. Once the entry is committed, `committed` delivers it together with `token`. If leadership changes
+   * first, the caller cannot know whether it will be committed.
    *
-   * Throws `OperatingFailure`, always definite: `not-leader` if `fence` is not the term of this member's
-   * current leadership; `unavailable` if too many bytes wait to be committed, or to be read here, or a disk
-   * is full.
+   * Throws `OperatingFailure`, in which case nothing was appended: `not-leader` if this member does not lead in the
+   * term `fence`; `unavailable` if a disk is full, or too many bytes are waiting to be committed or delivered.
    */
   append(payload: Uint8Array, fence: Term, token: number): LogIndex;
 
   /**
-   * Returns a linearizable read index: whoever has applied it sees every write acknowledged before the call.
-   * Rejects with a definite `OperatingFailure`: `not-leader`, or `unavailable` without a majority.
+   * Returns a linearizable read index: a replica that has applied the log up to it sees every write acknowledged before
+   * this call. Rejects with an `OperatingFailure`: `not-leader`, or `unavailable` without a majority.
    */
   barrier(): Promise<LogIndex>;
 
   /**
-   * The committed entries after `after`, in batches as they become available, until `close` or until the
-   * member is `behind`. The reader sets the pace: no more than one batch is read ahead. A member has one
-   * reader at a time.
+   * Yields the committed entries after the index `after`, in batches as they become available. Ends when the log is
+   * closed, or when this member needs a snapshot (see `behind`). The consumer sets the pace: at most one batch is read
+   * ahead. Only one consumer may iterate at a time.
    */
   committed(after: LogIndex): AsyncIterable<readonly CommittedEntry[]>;
 
   /**
-   * Set when this member lacks entries that every log has compacted. The user must then copy a snapshot that
+   * Set when this member lacks entries that all other members have compacted. The caller must then copy a snapshot that
    * includes this index from another member, and call `restore`.
    */
   readonly behind: LogIndex | undefined;
 
   /**
-   * The user has durably installed a snapshot whose last entry is at `index`, of `term`. The log continues
-   * from there.
+   * Reports that the caller has durably installed a snapshot whose last entry has this `index` and `term`. The log
+   * continues from there.
    */
   restore(index: LogIndex, term: Term): Promise<void>;
 
   /**
-   * The user's state includes all entries up to here durably. The log may remove them, except those that it
-   * keeps for other members.
+   * Reports that the caller's state durably includes all entries up to `through`. The log may then remove them, except
+   * those that it keeps for other members.
    */
   compact(through: LogIndex): void;
 
   /**
-   * Signals that no entry is expected for a second, so a leader may suspend its heartbeats. All members must be of
-   * version 0.4 or later.
+   * Signals that no entry is expected for a second, so a leader may suspend its heartbeats (quiesce). Requires all
+   * members to run Bazaar 0.4 or later.
    */
   quiesce?(): void;
 
   /**
-   * Ends quiescence because a client is waiting. If the leader is hung, the group then replaces it within the usual
-   * timeout.
+   * Resumes the heartbeats and timeouts that `quiesce` suspended, because a client is waiting. If the leader is hung,
+   * the group then replaces it within the usual timeout.
    */
   wake?(): void;
 
@@ -137,8 +140,8 @@ export interface ReplicatedLog {
   announceCommit?(): void;
 
   /**
-   * For traces: a leader calls the listener when it learns that a member, or itself, has the entries up to `through` on disk.
-   * Supports one listener, which must not call the log.
+   * Registers a listener for request tracing. The leader calls it when it learns that a member (possibly itself) has
+   * the entries up to `through` on disk. Only one listener is supported, and it must not call the log.
    */
   onStored?(listener: (member: ReplicaId, through: LogIndex) => void): void;
 

@@ -1,7 +1,8 @@
 /**
- * Runs one conformance test (a *rule*) against a fresh group. A rule needs a stable leader, because only then is an
- * appended entry certain to be committed. On a busy machine a leader may be deposed at any time. The rule then proves
- * nothing and might wait for ever, so this attempt (a *trial*) ends, and another begins with a new group.
+ * One attempt (a *trial*) to run a conformance test against a fresh group of logs. The tests need a stable leader,
+ * because only then is an appended entry certain to be committed. On a busy machine a leader may be deposed at any
+ * time. The test then proves nothing and might wait forever, so the trial is abandoned, and another begins with a new
+ * group.
  */
 import { type LogGroup, until } from "./group.test-support.ts";
 import type { ReplicatedLog } from "./port.ts";
@@ -15,7 +16,7 @@ export class Trial {
     this.#group = group;
   }
 
-  /** Resolves if the trial is abandoned before the rule has finished. */
+  /** Resolves if this attempt is abandoned before the test has finished. */
   get ended(): Promise<void> {
     return this.#ended.promise;
   }
@@ -31,7 +32,8 @@ export class Trial {
   }
 
   /**
-   * Waits for a leader. From then on the trial ends if that leader is deposed, unless the rule crashes it.
+   * Waits for a leader. If that leader is later deposed, this attempt is abandoned, unless the test crashed the leader
+   * on purpose.
    */
   leader(): Promise<ReplicatedLog> {
     return this.until(() => {
@@ -44,7 +46,7 @@ export class Trial {
     });
   }
 
-  /** Crash the members one after the other. The trial no longer relies on any of them. */
+  /** Crashes the members one after the other. Their loss of leadership does not abandon this attempt. */
   async crash(...members: readonly ReplicatedLog[]): Promise<void> {
     for (const member of members) member.onLeadership(() => {});
     for (const member of members) await this.#group.crash(member);
@@ -54,7 +56,7 @@ export class Trial {
     return this.#group.restart();
   }
 
-  /** Waits until `find` returns a value. Rejects when the trial is over. */
+  /** Waits until `find` returns a value. Rejects if this attempt ends first. */
   until<T>(find: () => T | undefined): Promise<T> {
     return until(find, () => this.#isOver);
   }
@@ -62,7 +64,10 @@ export class Trial {
 
 export type Rule = (trial: Trial) => Promise<void>;
 
-/** Repeats the rule until it runs without an unplanned change of leader, or `signal` reports the end of the test. */
+/**
+ * Runs a conformance test, and repeats it with a new group until it completes without an unplanned change of leader, or
+ * `signal` is aborted.
+ */
 export async function tryRule(open: () => Promise<LogGroup>, rule: Rule, signal: AbortSignal): Promise<void> {
   let isShown = false;
   while (!isShown && !signal.aborted) {

@@ -5,7 +5,7 @@ import { bytes, type LogGroup, take } from "./group.test-support.ts";
 import { MemoryLogGroup } from "./memory-log.test-support.ts";
 import { type Trial, tryRule } from "./trial.test-support.ts";
 
-/** Groups with one member, which can be deposed. `closed` counts the closed groups. */
+/** Creates log groups with one member each, whose leader the test can depose. `closed` counts how many were closed. */
 class Groups {
   readonly opened: MemoryLogGroup[] = [];
   closed = 0;
@@ -35,7 +35,9 @@ class Groups {
   }
 }
 
-test("a trial whose leader is deposed ends, and the next one gets a new group", async ({ signal }) => {
+test("a conformance test is rerun with a new log group if its leader is deposed unexpectedly", async ({
+  signal,
+}) => {
   const groups = new Groups();
   const rule = async (trial: Trial): Promise<void> => {
     const leader = await trial.leader();
@@ -47,20 +49,20 @@ test("a trial whose leader is deposed ends, and the next one gets a new group", 
   assert.deepEqual([groups.opened.length, groups.closed], [3, 3]);
 });
 
-test("crashing the leader on purpose does not end the trial", async ({ signal }) => {
+test("a conformance test is not rerun if it crashes the leader on purpose", async ({ signal }) => {
   const groups = new Groups();
   await tryRule(groups.open, async (trial) => trial.crash(await trial.leader()), signal);
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
-test("a failing conformance test is not retried, and its group is closed", async ({ signal }) => {
+test("a failing conformance test is not rerun, and its log group is closed", async ({ signal }) => {
   const groups = new Groups();
   const rule = async (): Promise<void> => assert.fail("broken");
   await assert.rejects(tryRule(groups.open, rule, signal), /broken/);
   assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
 });
 
-test("aborting a test ends its trial and all of the trial's pending waits", async () => {
+test("aborting a conformance test rejects its pending waits and closes its log group", async () => {
   const groups = new Groups();
   const outer = new AbortController();
   const begun = Promise.withResolvers<void>();

@@ -5,7 +5,7 @@ import { logLimits } from "./log-limits.ts";
 import { Replica } from "./one-replica.test-support.ts";
 import { raftTimes } from "./raft-times.ts";
 
-test("lost probes do not fill the in-flight window, so a late reply to the first probe resumes replication", () => {
+test("unanswered probes to a follower do not use up its in-flight window, so one late reply resumes replication", () => {
   const replica = new Replica();
   replica.becomeLeader();
   replica.fastDisk = false;
@@ -19,7 +19,7 @@ test("lost probes do not fill the in-flight window, so a late reply to the first
   assert.equal(append?.entries[0]?.index, 2);
 });
 
-test("the result of an outdated disk read is not sent, and causes no further read", () => {
+test("the leader ignores a finished disk read for a follower that meanwhile needs different entries", () => {
   const replica = new Replica({ log: Array.from({ length: 2_000 }, () => 1) });
   replica.becomeLeader();
   const reject = (prev: number, hint: number) =>

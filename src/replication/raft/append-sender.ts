@@ -41,7 +41,7 @@ function sendAppend(raft: Raft, to: ReplicaId, progress: Progress, entries: read
  */
 export function replicateTo(raft: Raft, to: ReplicaId): boolean {
   const progress = progressOf(raft, to);
-  // Check this also while the disk is being read for the follower: the entries to be read may have been compacted.
+  // Check this even during a disk read for this follower, because the entries being read may have been compacted.
   if (progress.next <= raft.log.base.index) waitForSnapshot(raft, progress);
   if (progress.diskSpace === "full" || progress.mode === "fetch" || progress.mode === "snapshot")
     return false;
@@ -70,20 +70,20 @@ export function replicateToAll(raft: Raft): void {
 }
 
 /**
- * The follower's next entry was compacted. Until the follower has a snapshot, heartbeats only tell it where this log
- * begins.
+ * Called when the follower's next entry was compacted. Until the follower has a snapshot, it gets only heartbeats,
+ * which tell it where the leader's log begins.
  */
 export function waitForSnapshot(raft: Raft, progress: Progress): void {
   probeFrom(progress, logIndex(raft.log.base.index + 1));
   progress.mode = "snapshot";
 }
 
-/** Entries were read from disk for a follower. If its needs have changed meanwhile, decide again. */
+/** Sends a follower the old entries that were read from disk for it, unless it needs different ones by now. */
 export function handleFetched(raft: Raft, peer: ReplicaId, from: LogIndex, entries: readonly Entry[]): void {
   const progress = raft.leaderState?.progress.get(peer);
   if (progress === undefined || progress.mode !== "fetch" || progress.fetchFrom !== from) return;
   progress.mode = "pipeline";
-  // The read may have been requested in an earlier leadership; other entries may have replaced these since.
+  // The read may date from an earlier term as leader, and its entries may have been overwritten since.
   const present = entries.every(({ index, term }) => raft.log.termAt(index) === term);
   if (
     progress.next === from &&
@@ -99,8 +99,8 @@ export function handleFetched(raft: Raft, peer: ReplicaId, from: LogIndex, entri
 }
 
 /**
- * Begin a new round: send every follower the entries that it lacks, or a heartbeat. Replies from a majority prove
- * that this replica was the leader when the round began.
+ * Starts a new heartbeat round: sends every follower the entries that it lacks, or an empty append. Replies from a
+ * majority prove that this replica was the leader when the round began.
  */
 export function broadcastRound(raft: Raft): void {
   const leaderState = leaderStateOf(raft);
@@ -109,15 +109,18 @@ export function broadcastRound(raft: Raft): void {
   leaderState.nextHeartbeatAt = raft.now + raftTimes.heartbeatMs;
   for (const [peer, progress] of leaderState.progress) {
     progress.timedRound ??= { round: leaderState.round, sentAt: raft.now };
-    // The transport may lose messages, so each round gives up on unanswered probes.
+    // Allow a new probe in each heartbeat round, because the previous one may have been lost.
     progress.probeSent = false;
-    // The log may have been compacted since.
+    // Update the follower's position, because the log may have been compacted further since the last round.
     if (progress.mode === "snapshot") waitForSnapshot(raft, progress);
     if (!replicateTo(raft, peer)) sendAppend(raft, peer, progress, []);
   }
 }
 
-/** A follower restarted. Acknowledgements of its earlier incarnation no longer count, and it has yet to catch up. */
+/**
+ * Resets the leader's record of a follower that has restarted. Acknowledgements from before the restart no longer
+ * count, and the follower must catch up again.
+ */
 export function resetProgress(raft: Raft, peer: ReplicaId): void {
   const progress = raft.leaderState?.progress.get(peer);
   if (progress === undefined) return;

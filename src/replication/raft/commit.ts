@@ -36,8 +36,8 @@ export function advanceCommit(raft: Raft): void {
 }
 
 /**
- * At the end of a step, deliver the entries that are committed *and* durable here. So neither the store nor a reply
- * to a client is ever ahead of this replica's own log.
+ * Emits a `deliver` effect for the entries that are both committed and on this replica's own disk. So neither the store
+ * nor a reply to a client is ever ahead of the local log. Called at the end of each step.
  */
 export function deliver(raft: Raft): void {
   const through = raft.commit < raft.durable ? raft.commit : raft.durable;

@@ -1,4 +1,4 @@
-/** Describes messages, inputs and effects for traces and scenario files. */
+/** Formats Raft messages, inputs and effects as text, for traces and scenario files. */
 import type { Effect, Input } from "./effect.ts";
 import type { Membership } from "./membership.ts";
 import type { Entry, Message } from "./message.ts";

@@ -20,7 +20,10 @@ export function isDiskSuspect({ disk, now }: Raft): boolean {
   return now < disk.suspectUntil;
 }
 
-/** Called at every tick. `ranMs`: how long this process ran, with writes pending, since the last tick. */
+/**
+ * Detects a hung disk. Called at every tick. `ranMs` is how long this process has run with writes pending since the
+ * last tick.
+ */
 export function watchDisk(raft: Raft, ranMs: number): void {
   const { disk, now } = raft;
   if (raft.lastTicket === raft.persistedTicket) return;

@@ -1,6 +1,7 @@
 /**
- * The interface of the consensus core: inputs tell it what happened, effects tell its driver what to do. The core
- * uses no network, disk or clock. The driver carries out the effects in order and reports their results as inputs.
+ * The interface of the Raft core. Inputs tell the core what happened, and effects tell its driver (the calling code)
+ * what to do. The core itself uses no network, disk or clock. The driver carries out the effects in order, and reports
+ * their results as new inputs.
  */
 import type { LogIndex, ReplicaId, Term } from "../../lib/units.ts";
 import type { LogBase } from "./log-view.ts";
@@ -8,7 +9,7 @@ import type { Membership, MembershipChange } from "./membership.ts";
 import type { DiskSpace, Entry, Message } from "./message.ts";
 
 export type Input =
-  /** Time has passed. To be sent every few milliseconds, and after any pause. */
+  /** Time has passed. The driver sends this every few milliseconds, and after any pause. */
   | { readonly kind: "tick" }
   | { readonly kind: "message"; readonly message: Message }
   /**
@@ -22,13 +23,13 @@ export type Input =
    * to act on the present leader.
    */
   | { readonly kind: "postpone-transfer"; readonly forMs: number }
-  /** A leader may quiesce once, as soon as the group is idle, unless another entry is proposed first. */
+  /** Lets a leader suspend its heartbeats once, as soon as the group is idle, unless an entry is proposed first. */
   | { readonly kind: "quiesce" }
   /** A client is waiting, so quiescence ends: the leader's silence counts towards the election timeout from now on. */
   | { readonly kind: "wake" }
-  /** All writes up to and including this ticket are durable. Tickets complete in order. */
+  /** All writes up to and including the one numbered `ticket` are durable. Writes complete in order. */
   | { readonly kind: "persisted"; readonly ticket: number }
-  /** The result of `fetch`: entries from `from` on, read from disk. */
+  /** The result of a `fetch` effect: the entries that were read from disk, starting at the index `from`. */
   | {
       readonly kind: "fetched";
       readonly peer: ReplicaId;
@@ -52,7 +53,7 @@ export type Input =
    * A snapshot that includes all entries up to `base` is installed durably. The group had committed those entries.
    */
   | { readonly kind: "restored"; readonly base: LogBase }
-  /** The recovering mark is removed from disk: this replica votes and is counted again. */
+  /** The end of the recovery is recorded on disk, so this replica may vote and count towards majorities again. */
   | { readonly kind: "recovered" }
   /**
    * Whether the state machine is complete, so that entries can be applied. `InitialState` gives the value at startup.
@@ -68,7 +69,10 @@ export interface HardState {
 }
 
 export type Effect =
-  /** Write durably, then report `persisted`. The entries replace everything on disk from the first one's index on. */
+  /**
+   * Write the term, vote and entries durably, and then send a `persisted` input with this `ticket`. The entries replace
+   * any on disk at the first one's index or later.
+   */
   | {
       readonly kind: "persist";
       readonly ticket: number;
@@ -107,7 +111,7 @@ export type Effect =
   | { readonly kind: "stale-incarnation"; readonly newestKnown: number }
   /** A recovering replica has caught up: remove the recovering mark from disk durably, then report `recovered`. */
   | { readonly kind: "recovered" }
-  /** Entries up to `through` are committed and durable here: pass them to the reader. */
+  /** Entries up to `through` are committed and on this replica's disk: pass them to the state machine. */
   | { readonly kind: "deliver"; readonly through: LogIndex }
   /** Read entries from disk, then report `fetched`. */
   | { readonly kind: "fetch"; readonly peer: ReplicaId; readonly from: LogIndex }
@@ -119,11 +123,11 @@ export type Effect =
   | { readonly kind: "leadership" }
   /** The members according to this replica's log have changed; `undefined` if its log does not contain them. */
   | { readonly kind: "membership"; readonly members: Membership | undefined }
-  /** No acknowledged entry is missing any more: the mark of the cut tail may be removed from disk. */
+  /** No acknowledged entry is missing any more, so the file that records a torn end of the log may be deleted. */
   | { readonly kind: "doubt-cleared" }
   | { readonly kind: "event"; readonly event: RaftEvent };
 
-/** Events for observers. Nothing depends on them. */
+/** Notable Raft events, for logging and display only. The protocol does not depend on them. */
 export type RaftEvent =
   | { readonly kind: "vote-granted"; readonly term: Term; readonly to: ReplicaId }
   | { readonly kind: "transfer-started"; readonly to: ReplicaId }

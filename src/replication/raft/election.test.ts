@@ -51,7 +51,7 @@ test("a voter does not campaign while its vote is waiting for its disk", () => {
   assert.equal(replica.raft.role, "pre-candidate");
 });
 
-test("after its disk hung for long, a replica campaigns again soon", () => {
+test("a candidate whose disk hung for 1,000 s campaigns again within seconds after the disk responds", () => {
   const replica = candidateOfASlowDisk();
   replica.tick(1_000_000);
   replica.persist();
@@ -59,7 +59,7 @@ test("after its disk hung for long, a replica campaigns again soon", () => {
   assert.equal(replica.raft.role, "pre-candidate");
 });
 
-test("a replica whose disk hangs forgets a leader that it no longer hears", () => {
+test("a follower with a hung disk forgets a silent leader after the election timeout, but does not campaign", () => {
   const replica = new Replica();
   replica.fastDisk = false;
   replica.receive("append", 2, 1);
@@ -69,7 +69,7 @@ test("a replica whose disk hangs forgets a leader that it no longer hears", () =
   assert.deepEqual(replica.takeSent("vote-request"), []);
 });
 
-test("a replica that is not a member neither deposes a leader with its term nor gets its vote", () => {
+test("a leader does not step down for messages with a higher term from a replica that is not a member", () => {
   const replica = new Replica();
   replica.becomeLeader();
   acknowledge(replica, 2);
@@ -78,14 +78,14 @@ test("a replica that is not a member neither deposes a leader with its term nor 
   assert.equal(replica.raft.role, "leader");
 });
 
-test("a vote for an earlier incarnation is not counted", () => {
+test("a candidate ignores a vote that answers a request from before its restart", () => {
   const replica = new Replica();
   replica.becomeCandidate();
   replica.receive("vote-reply", 2, 1, { requestIncarnation: 0 });
   assert.equal(replica.raft.role, "candidate");
 });
 
-test("a learner with a newer log abstains, because it cannot campaign", () => {
+test("a learner abstains instead of refusing its vote when its log is newer than the candidate's", () => {
   const replica = new Replica();
   const members = bootstrapMembership(replica.raft.config.knownReplicas).map((member) =>
     member.id === 1 ? { ...member, role: "learner" as const } : member,
@@ -100,7 +100,7 @@ test("a learner with a newer log abstains, because it cannot campaign", () => {
   assert.deepEqual(ballots, ["abstained", "granted"]);
 });
 
-test("a recovered replica votes once its recovery is on disk", () => {
+test("a replica that lost its log abstains from voting until the end of its recovery is recorded on disk", () => {
   const replica = new Replica({ recovering: true, log: [1] });
   replica.receive("append", 3, 1, { prevIndex: logIndex(1), prevTerm: term(1), commit: logIndex(1) });
   replica.receive("recover-grant", 3, 1, { index: logIndex(1) });
@@ -113,7 +113,7 @@ test("a recovered replica votes once its recovery is on disk", () => {
   assert.deepEqual(ballots, ["abstained", "granted"]);
 });
 
-test("when all replicas start together, each waits a limited time for the preferred leader to campaign", () => {
+test("when all replicas start together, a replica with a lower id waits a limited time for the highest id to campaign first", () => {
   const replica = new Replica({ isCommonStart: true });
   replica.tick(raftTimes.commonStartMs);
   assert.equal(replica.raft.role, "follower");
@@ -125,7 +125,7 @@ test("when all replicas start together, each waits a limited time for the prefer
   assert.equal(alone.raft.role, "leader");
 });
 
-test("a replica stops waiting for the preferred leader if that replica's log is too old, or a leader appears", () => {
+test("at startup, a replica stops waiting for the preferred leader if that replica's log is too old to win, or a leader appears", () => {
   for (const kind of ["vote-request", "append"] as const) {
     const replica = new Replica({ isCommonStart: true, log: [1, 1] });
     replica.receive(kind, 3, 2);

@@ -19,18 +19,22 @@ import { refuseReads } from "./read-index.ts";
 import { clearDoubt } from "./replication.ts";
 
 /**
- * When a leader's process has certainly ended, nobody waits for a timeout: the highest id campaigns at once, and each
- * lower one this much later.
+ * When the leader's process has certainly exited, followers skip the election timeout. The one with the highest id
+ * campaigns immediately, and each lower id waits this many milliseconds longer.
  */
 const leaderGoneStepMs = 20;
 /**
- * A pre-vote changes no state, so it can be repeated soon. Other replicas may notice a dead leader a little later.
+ * The interval between pre-vote attempts. It is short because a pre-vote changes no state, and other replicas may
+ * notice a dead leader only slightly later.
  */
 const preVoteRetryMs = 50;
 const notReadyDelayMs = 2 * raftTimes.electionTimeoutSpreadMs;
-/** The longest backoff, in units of `electionTimeoutSpreadMs`: about 5 s. */
+/** The longest back-off after failed elections, in units of `electionTimeoutSpreadMs`: about 5 s. */
 const backoffFactorMax = 31;
-/** A write that takes longer than this is a sign of a hung disk, and says nothing about the disks of the others. */
+/**
+ * The cap on the write latency that a candidate assumes for the voters' disks. A longer write of its own suggests a
+ * hung disk, and says nothing about theirs.
+ */
 const slowWriteMs = 1_500;
 
 function rank({ log, config }: Raft, without: ReplicaId | undefined): number {
@@ -38,8 +42,8 @@ function rank({ log, config }: Raft, without: ReplicaId | undefined): number {
 }
 
 /**
- * A replica that is not ready to serve lets others campaign first. If no other can win, it leads until it can
- * transfer leadership.
+ * The extra election delay of a replica that is not ready to serve clients, which lets others campaign first. If no
+ * other replica can win, it still becomes leader, until it can transfer leadership.
  */
 function extraElectionDelayMs(raft: Raft): number {
   return canServe(raft) ? 0 : notReadyDelayMs;
@@ -53,14 +57,15 @@ function resetElectionTimer(raft: Raft): void {
 }
 
 /**
- * Votes that arrive after their election has timed out are wasted, and each election costs the voters' disks further
- * writes. So every unsuccessful election doubles the time for the next one.
+ * The extra election timeout after `candidacies` failed elections, which doubles each time. Without it, slow votes
+ * would keep arriving after their election has timed out, and each new election would cost the voters further disk
+ * writes.
  */
 function electionBackoffMs(candidacies: number): number {
   return Math.min(2 ** candidacies - 1, backoffFactorMax) * raftTimes.electionTimeoutSpreadMs;
 }
 
-/** Only a higher term clears the vote. */
+/** Moves to a higher term, and clears this replica's vote. Nothing else ever clears the vote. */
 function adoptTerm(raft: Raft, newer: Term): void {
   assert(newer > raft.term, () => `term ${raft.term} cannot become ${newer}`);
   raft.term = newer;
@@ -85,7 +90,7 @@ export function becomeFollower(raft: Raft, newTerm: Term, leader: ReplicaId | un
   }
 }
 
-/** Called for every message of the current leader. */
+/** Records that a message from the current leader has arrived, and resets the election timer. */
 export function recordLeaderContact(raft: Raft, leader: ReplicaId): void {
   assert(raft.role !== "leader", () => `two leaders in term ${raft.term}: ${raft.config.id} and ${leader}`);
   if (raft.role !== "follower" || raft.leader !== leader) becomeFollower(raft, raft.term, leader);
@@ -140,12 +145,12 @@ function requestVotes(raft: Raft, pre: boolean, transfer: boolean): void {
 }
 
 /**
- * The current term and vote became durable `tookMs` after they changed. Only now can other replicas hear of them, so
- * the election timeout must not include that time: otherwise candidates with slow disks would begin election after
- * election before anyone had heard of the last one.
+ * Extends the election timeout by `tookMs`, the time that it took to write the current term and vote to disk. Other
+ * replicas can hear of the term only after that write. Without the extension, a candidate with a slow disk would start
+ * election after election before anyone had heard of the previous one.
  *
- * A candidate also allows for the disks of the others, by twice the time that its own disk took: they may have to
- * write a candidacy of their own before the vote.
+ * A candidate adds twice that time again for the voters' disks, because a voter may have to write its own candidacy
+ * before it writes its vote.
  */
 export function extendElectionTimeout(raft: Raft, tookMs: number): void {
   if (raft.leader !== undefined) return;
@@ -153,14 +158,14 @@ export function extendElectionTimeout(raft: Raft, tookMs: number): void {
   if (raft.role === "candidate") raft.electionAt += 2 * Math.min(tookMs, slowWriteMs);
 }
 
-/** A candidate's own vote has become durable. If it is the only voter, it wins. */
+/** Counts the votes again after a candidate's own vote has become durable. If it is the only voter, it wins now. */
 export function decideIfCandidate(raft: Raft): void {
   if (raft.role === "candidate") decideElection(raft);
 }
 
 function decideElection(raft: Raft): void {
-  // Nobody, not even a learner, may hear of a term before it is durable: after a crash the same term could
-  // begin again.
+  // Do not become leader before the term is durable. Otherwise a learner could hear of the term, and after a crash this
+  // replica could begin the same term again.
   if (raft.role === "candidate" && !isHardStateDurable(raft)) return;
   const result = tally(raft.ballots, present(raft.log.members, "a candidate knows the members"));
   if (result === "open") return;
@@ -198,12 +203,12 @@ function becomeLeader(raft: Raft): void {
     leases: new Map(),
     formerLeasesExpireAt: raft.now + (raft.leasesDrained ? 0 : formerLeaseWaitMs(raft)),
   };
-  // The first entry of a term repeats the members. It changes nothing, but every replica that holds it knows
-  // the members, and it cannot be lost with a torn tail (recovery.ts).
+  // A term's first entry repeats the current membership. It changes nothing, but every replica that holds it then knows
+  // the members. And unlike a no-op, it cannot be lost unnoticed with a torn end of the log (recovery.ts).
   const payload = encodeMembership(present(raft.log.members, "a leader knows the members"));
   raft.log.append({ index: termStartIndex, term: raft.term, kind: "membership", payload });
-  // A doubtful replica wins either without needing its own vote, or with the vote of every voter that can
-  // vote. So no other replica holds a committed entry that the winner lacks.
+  // Even if this replica's log was torn, it now has all committed entries: it has won either without counting its own
+  // vote, or with the vote of every voter that can vote.
   clearDoubt(raft);
   raft.effects.push({ kind: "leadership" });
   broadcastRound(raft);
@@ -211,32 +216,35 @@ function becomeLeader(raft: Raft): void {
 }
 
 /**
- * Whether the current leader asked for this election. A leader knows that it never asked a replica that is no longer
- * a member.
+ * Whether this vote request is part of a leadership transfer. A leader disbelieves that claim from a replica that is no
+ * longer a member.
  */
 function isRequestedByLeader({ leaderState }: Raft, { transfer, from }: VoteRequest): boolean {
   return transfer && (leaderState === undefined || leaderState.progress.has(from));
 }
 
-/** Whether this replica has recently heard from a leader. If so it ignores other candidates (thesis 6.2). */
+/**
+ * Whether this replica has recently heard from a leader (or, as leader, from a majority). If so, it ignores candidates
+ * (Raft thesis 6.2).
+ */
 function hearsLeader(raft: Raft): boolean {
   const since = raft.leaderState === undefined ? raft.leaderContactAt : silentSince(raft.leaderState);
   return since !== undefined && raft.now - since < raftTimes.electionTimeoutMinMs;
 }
 
 /**
- * Handle a vote request of any term. A newer term is adopted only here, so that a request that is ignored does not
- * raise it.
+ * Handles a vote request of any term. This function, not its caller, adopts the request's newer term, so that an
+ * ignored request does not raise the term.
  *
- * The candidate need not be a member by this replica's log, nor this replica a voter: either may follow from an entry
- * that has not arrived here yet.
+ * The request is answered even if this replica's log does not list the candidate as a member, or this replica as a
+ * voter. The membership entry that says so may not have arrived yet.
  */
 export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
   if (!isRequestedByLeader(raft, message) && hearsLeader(raft)) return;
   const leasesDrained = !message.pre && hasDrainedLeases(raft, message.term);
   if (!message.pre && message.term > raft.term) becomeFollower(raft, message.term, undefined);
   const ballot = ballotFor(raft, message);
-  // The preferred leader's log may be too old to win.
+  // Stop waiting for the preferred leader to campaign, because its log may be too old to win.
   if (ballot === "refused") raft.yieldsUntil = raft.now;
   const reply = {
     ...envelope(raft, message.from),
@@ -257,21 +265,24 @@ export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
     resetElectionTimer(raft);
     raft.effects.push({ kind: "event", event: { kind: "vote-granted", term: raft.term, to: message.from } });
   }
-  // An abstention is a promise too: the replica will not recover, or acknowledge entries, in an older term.
+  // Even an abstention is sent only after the new term is durable. It promises that this replica will not recover, or
+  // acknowledge entries, in an older term.
   sendAfterHardState(raft, reply);
 }
 
 function ballotFor(raft: Raft, { pre, from, term: asked, lastIndex, lastTerm }: VoteRequest): Ballot {
   const { term: own, votedFor, recovery, log, config, doubtful } = raft;
   if (pre ? asked <= own : asked < own) return "refused";
-  // A recovering replica may have voted in that term in an earlier incarnation, and have lost that vote with its disk.
+  // A replica that is recovering from a lost disk must not vote: it may already have voted in this term, and lost that
+  // vote.
   if (recovery !== undefined) return "abstained";
   const free = pre || votedFor === undefined || votedFor === from;
   if (!free) return "refused";
   if (log.isUpToDate(lastIndex, lastTerm)) return doubtful ? "doubtful" : "granted";
-  // A learner cannot campaign, although its log is newer. A candidate that waited for its vote might wait for
-  // ever, so the learner abstains. If any entry of the newer part is committed, a majority of the voters
-  // refuses anyway: they hold the first entry of that term, which cannot be lost with a torn tail.
+  // This replica's log is newer than the candidate's. A voter refuses. A learner abstains instead, because it cannot
+  // campaign itself, and a candidate that needed its vote could wait forever. That is safe: if any of the newer entries
+  // is committed, a majority of the voters refuses anyway. They hold the first entry of that term, which cannot be lost
+  // with a torn end of the log.
   const { members } = log;
   return members !== undefined && !isVoter(members, config.id) ? "abstained" : "refused";
 }
@@ -286,7 +297,8 @@ export function handleVoteReply(raft: Raft, message: VoteReply): void {
   }
   if (!refused && message.leasesDrained && message.term === raft.term) {
     raft.leasesDrained = true;
-    // The reply may come after the election was won, but can still say that the former leader's leases have expired.
+    // This vote may arrive after the election was won. It still shows that the former leader's leases have expired, so
+    // stop waiting for them.
     if (raft.leaderState !== undefined) endFormerLeaseWait(raft, raft.leaderState);
     advanceCommit(raft);
   }
@@ -298,8 +310,9 @@ export function handleVoteReply(raft: Raft, message: VoteReply): void {
 }
 
 /**
- * A peer's process has certainly ended. If it was the leader, the followers need not wait for an election timeout. A
- * leader no longer relies on that peer until it answers again.
+ * Handles the news that a peer's process has certainly exited. If the peer was the leader, this follower campaigns
+ * without waiting for the election timeout. If this replica is the leader, it treats the peer as unreachable until the
+ * peer answers again.
  */
 export function handlePeerGone(raft: Raft, peer: ReplicaId): void {
   const progress = raft.leaderState?.progress.get(peer);

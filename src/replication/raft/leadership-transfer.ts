@@ -26,12 +26,18 @@ import { raftTimes } from "./raft-times.ts";
 
 /** A follower counts as caught up if it lacks at most this many entries. */
 const caughtUpEntries = 1_000;
-/** How many times longer than the fastest follower the preferred one may take to answer. */
+/**
+ * Leadership is not transferred to a follower whose response time exceeds the fastest follower's times this factor,
+ * plus `slowerMsMax`.
+ */
 const slowerFactorMax = 2;
 const slowerMsMax = 20;
-/** How long the target may take to win its election. */
+/** How long the follower that is to take over leadership has to win its election. */
 const targetTimeoutMs = raftTimes.electionTimeoutMinMs;
-/** After a failed transfer, how long a leader that should not lead waits before it tries again. */
+/**
+ * After a failed transfer, how long a leader that is unfit to lead (for example because its disk is full) waits before
+ * it tries again.
+ */
 const retryTransferMs = 1_000;
 
 /** Begin, continue or abort a transfer. Called at every tick of a leader. */
@@ -53,15 +59,15 @@ function chooseTarget(raft: Raft, leaderState: LeaderState): ReplicaId | undefin
 }
 
 /**
- * Postpone transfers that serve only the preference for a higher id. A transfer in progress continues, and a leader
- * that cannot serve may still transfer.
+ * For `forMs`, starts no transfer whose only reason is that a follower has a higher id. A transfer in progress
+ * continues, and a leader that cannot serve clients may still transfer.
  */
 export function postponeTransfer({ leaderState, now }: Raft, forMs: number): void {
   if (leaderState !== undefined)
     leaderState.nextTransferAt = Math.max(leaderState.nextTransferAt, now + forMs);
 }
 
-/** Transfer leadership on request, to a caught-up voter that could serve. */
+/** Starts a requested leadership transfer to a voter that is caught up and able to serve clients, if there is one. */
 export function transferLeadership(raft: Raft, leaderState: LeaderState): void {
   if (leaderState.transfer !== undefined || raft.commit < leaderState.termStartIndex) return;
   const target = caughtUpVoter(raft, leaderState);
@@ -69,7 +75,8 @@ export function transferLeadership(raft: Raft, leaderState: LeaderState): void {
 }
 
 function beginTransfer(raft: Raft, leaderState: LeaderState, target: ReplicaId): void {
-  // No more leases are granted from now on, so all of them will have expired by then.
+  // The deadline allows for all leases to expire (no new ones are granted from now on), and then for the target's
+  // election.
   leaderState.transfer = {
     to: target,
     stage: "draining",
@@ -103,8 +110,8 @@ function preferredTarget(raft: Raft, leaderState: LeaderState): ReplicaId | unde
 }
 
 /**
- * Whether the follower responds much more slowly than another follower, including one that is silent now. As leader it
- * would delay every order, and it would not hand over when the faster follower returns.
+ * Whether the follower responds much more slowly than another follower, even one that is currently down. As leader, it
+ * would delay every order, and it would not hand leadership back when the faster follower returns.
  */
 function isSlow(raft: Raft, { progress }: LeaderState, peer: ReplicaId): boolean {
   let fastestMs = Number.POSITIVE_INFINITY;
@@ -114,9 +121,9 @@ function isSlow(raft: Raft, { progress }: LeaderState, peer: ReplicaId): boolean
 }
 
 /**
- * The target for a leader that cannot serve, because its state machine is incomplete or its disk is full: any voter
- * that can serve, at once. But if most disks are full, a successor could commit nothing either, so this leader stays
- * and at least answers reads.
+ * Chooses the successor of a leader that cannot serve clients, because its state machine is incomplete or its disk is
+ * full. Any caught-up voter will do, without the usual waiting time. But if most disks are full, a successor could
+ * commit nothing either, so the leader stays and at least answers reads.
  */
 function readyTarget(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
   if (raft.now < leaderState.nextForcedTransferAt || (raft.stateMachineReady && !majorityHasDiskSpace(raft)))
@@ -124,7 +131,7 @@ function readyTarget(raft: Raft, leaderState: LeaderState): ReplicaId | undefine
   return caughtUpVoter(raft, leaderState);
 }
 
-/** The voter with the highest id that is caught up and could serve. */
+/** Returns the voter with the highest id that is caught up and able to serve clients. */
 function caughtUpVoter(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
   return peers(raft).findLast((peer) => {
     const progress = leaderState.progress.get(peer);
@@ -133,16 +140,16 @@ function caughtUpVoter(raft: Raft, leaderState: LeaderState): ReplicaId | undefi
 }
 
 /**
- * The target for a leader whose disk hangs: the highest id among the replicas whose disks have completed writes that
- * this disk has not. They must form a majority without this replica, whose vote would not become durable. Otherwise
- * the leader stays, and at least confirms reads.
+ * Chooses the successor of a leader whose disk hangs: the highest id among the followers that have stored entries which
+ * the leader's disk has not. Those followers must form a majority by themselves, because the leader could not write its
+ * vote. Otherwise the leader stays, and at least confirms reads.
  */
 function targetForHungDisk(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
   if (raft.now < leaderState.nextForcedTransferAt) return undefined;
   const healthy = peers(raft).filter((peer) => {
     const progress = progressOf(raft, peer);
-    // Exclude followers that may still lack entries that they had acknowledged: a doubtful vote would not
-    // count without this replica's vote.
+    // Exclude followers that restarted and may still lack entries that they had acknowledged. Their votes count only if
+    // all voters agree, and the leader's hung disk prevents it from voting.
     const isCaughtUp = progress.match >= progress.catchUpIndex;
     return (
       countsTowardMajority(progress) &&
@@ -155,18 +162,21 @@ function targetForHungDisk(raft: Raft, leaderState: LeaderState): ReplicaId | un
     return undefined;
   const ready = healthy.findLast((peer) => progressOf(raft, peer).caughtUpSince !== undefined);
   if (ready !== undefined || raft.disk.pendingMs < raftTimes.diskHangsLongMs) return ready;
-  // No healthy replica is ready to lead. Take one that is not ready: it will probably become ready before
-  // this disk answers.
+  // No follower with a working disk is ready to lead. Choose one anyway: it will probably become ready before the
+  // leader's disk responds.
   return healthy.at(-1);
 }
 
-/** Once all leases have expired, stop appending. Once the target has all entries, tell it to campaign. */
+/**
+ * Moves a leadership transfer to its next stage. Once all leases have expired, the leader stops appending. Once the
+ * target has all entries, the leader tells it to campaign.
+ */
 export function advanceTransfer(raft: Raft, leaderState: LeaderState): void {
   const { transfer } = leaderState;
   if (transfer === undefined || transfer.stage === "timeout-now-sent") return;
   if (transfer.stage === "draining") {
-    // Only this leader's vote can report that its leases have expired (leases.ts). With a hung disk that vote
-    // would come too late, so do not wait for the leases here: the new leader will wait instead.
+    // Draining the leases helps only if this leader can then report that in its vote (leases.ts). With a hung disk, the
+    // vote would come too late. So skip the wait here; the new leader will wait instead.
     if (!diskHangs(raft) && !allLeasesExpired(raft, leaderState)) return;
     transfer.stage = "catching-up";
     transfer.deadline = raft.now + targetTimeoutMs;
@@ -178,7 +188,7 @@ export function advanceTransfer(raft: Raft, leaderState: LeaderState): void {
   send(raft, { ...envelope(raft, transfer.to), kind: "timeout-now" });
 }
 
-/** The target did not take over in time: continue to lead. */
+/** Gives up a transfer whose target did not take over in time. This replica continues to lead. */
 function abortTransfer(raft: Raft, leaderState: LeaderState): void {
   leaderState.transfer = undefined;
   leaderState.nextTransferAt = raft.now + raftTimes.transferCooldownMs;

@@ -25,14 +25,13 @@ export function formerLeaseWaitMs(raft: Raft): number {
   return raft.config.leaseMs * leaseTimes.driftMargin;
 }
 
-/** The highest index that the leases let the leader commit now. */
+/** The highest index that the leader may commit now without overtaking the acknowledgements of live lease holders. */
 export function leaseCommitLimit(raft: Raft, leaderState: LeaderState): LogIndex {
   if (raft.now < leaderState.formerLeasesExpireAt) return raft.commit;
   let limit: number = raft.log.lastIndex;
   for (const { expiresAt, acknowledged } of leaderState.leases.values()) {
     if (expiresAt <= raft.now || acknowledged >= limit) continue;
-    // Holders are not told of membership entries, because these do not affect what holders cache. So such
-    // entries need no acknowledgement.
+    // Membership entries need no acknowledgement. They do not affect caches, so lease holders are not told about them.
     const through = raft.log.skipMemberships(acknowledged > raft.commit ? acknowledged : raft.commit);
     if (through < limit) limit = through;
   }
@@ -47,8 +46,8 @@ export function allLeasesExpired(raft: Raft, leaderState: LeaderState): boolean 
 }
 
 /**
- * Whether this replica, as a voter, can tell the candidate of term `candidacy` that all leases have expired. It can
- * if it led the term just before.
+ * Whether this replica can assure the candidate for the term `candidacy`, in its vote, that all leases have expired.
+ * Only the leader of the directly preceding term can know that.
  */
 export function hasDrainedLeases(raft: Raft, candidacy: Term): boolean {
   const { leaderState } = raft;
@@ -56,14 +55,15 @@ export function hasDrainedLeases(raft: Raft, candidacy: Term): boolean {
 }
 
 /**
- * A new lease must last for at least this long. If the only followers are slow, a confirmed round is old already. A
- * lease that ends before it can be renewed costs its holder the cache again and again.
+ * A new lease is refused unless it would last longer than this. Leases count from the last confirmed heartbeat, which
+ * may be old if the followers are slow. A lease that ends before it can be renewed would make its holder drop its cache
+ * again and again.
  */
 const newLeaseMsMin = 2 * leaseTimes.renewEveryMs;
 
 /**
- * Grant a lease, or renew it. `fresh`: the holder number was never used before, and the holder need not acknowledge
- * the entries that are already in the log.
+ * Grants a new lease (`fresh`), or renews one. A new lease needs a `holder` number that was never used before. Its
+ * holder need not acknowledge the entries that are already in the log.
  */
 export function grantLease(raft: Raft, holder: number, fresh: boolean): void {
   const { leaderState } = raft;
@@ -89,9 +89,10 @@ function removeExpired({ now }: Raft, { leases }: LeaderState): void {
   for (const [holder, { expiresAt }] of leases) if (expiresAt <= now) leases.delete(holder);
 }
 
-/** How many milliseconds a lease could be granted now. */
+/** The duration, in milliseconds, of a lease that is granted now. Zero or less if none may be granted. */
 function grantableMs({ config, commit, now }: Raft, leaderState: LeaderState): number {
-  // A lease needs a confirmed round. The leader must also know everything that former leaders may have committed.
+  // Grant no lease before a majority has confirmed a heartbeat, before all entries of former leaders are committed, or
+  // during a leadership transfer.
   if (
     leaderState.confirmedRound === 0 ||
     commit < leaderState.termStartIndex ||
@@ -106,14 +107,14 @@ export function acknowledgeLease(raft: Raft, holder: number, through: LogIndex):
   if (lease !== undefined && through > lease.acknowledged) lease.acknowledged = through;
 }
 
-/** The holder has released its lease. */
+/** Removes a lease that its holder has given up. */
 export function releaseLease(raft: Raft, holder: number): void {
   raft.leaderState?.leases.delete(holder);
 }
 
 /**
- * The former leader has reported that its leases have expired, perhaps in a vote that came after the election was
- * won. So the new leader can stop waiting.
+ * Ends a new leader's wait for the former leader's leases. Called when the former leader reports that they have
+ * expired, possibly in a vote that arrives after the election was won.
  */
 export function endFormerLeaseWait({ now }: Raft, leaderState: LeaderState): void {
   leaderState.formerLeasesExpireAt = Math.min(leaderState.formerLeasesExpireAt, now);

@@ -14,19 +14,25 @@ function heldBytes(entries: readonly Entry[]): number {
   return entries.reduce((sum, each) => sum + each.payload.length + logLimits.entryOverheadBytes, 0);
 }
 
-/** Fractions are drawn in eighths, because nearly all random doubles between 0 and 1 are close to 0. */
+/**
+ * Generates a fraction from 0 to 1 in eighths. fast-check's doubles would not do, because nearly all of them are close
+ * to 0.
+ */
 const part = fc.nat(8).map((n) => n / 8);
 
-/** After each change, a part of the log becomes durable and may be compacted. */
+/**
+ * Generates what happens after each change: which fraction of the log becomes durable, and whether that part is
+ * compacted.
+ */
 const after = { durable: part, compacts: fc.nat(3).map((n) => n === 0) };
 
-/** Either append entries of the same or a newer term, or truncate the log somewhere. */
+/** Generates a change of the log: either appending entries of the same or a newer term, or truncating at some index. */
 const change = fc.oneof(
   fc.record({ newer: fc.nat(2), count: fc.integer({ min: 1, max: 4 }), bytes: fc.nat(99), ...after }),
   fc.record({ cutAt: part, ...after }),
 );
 
-test("after any appends, truncations and trims the log matches a plain list of entries", () => {
+test("after any sequence of appends, truncations and compactions, LogView agrees with a plain array of entries", () => {
   let keptSome = false;
   let droppedSome = false;
   let compactedSome = false;
@@ -92,14 +98,14 @@ function agree(log: LogView, model: readonly Entry[], tailFrom: number, base: nu
   }
 }
 
-test("entries that are not durable stay in memory, however large they are", () => {
+test("LogView.trim keeps entries in memory until they are durable, even beyond its memory limit", () => {
   const log = new LogView(zeroBase, [], [], logIndex(0), [], 10);
   for (let i = 1; i <= 5; i++) log.append(entry(i, 1, 10));
   log.trim(logIndex(2));
   assert.equal(log.tailFrom, 3);
 });
 
-test("a slice contains at least one entry, and otherwise no more bytes than requested", () => {
+test("LogView.slice returns as many entries as fit into the byte limit, but at least one", () => {
   const log = new LogView(zeroBase, [], [], logIndex(0), [], 1_000);
   for (let i = 1; i <= 5; i++) log.append(entry(i, 1, 10));
   const lengths = [0, 10, 25, 1_000].map((bytes) => log.slice(logIndex(2), bytes)?.length);

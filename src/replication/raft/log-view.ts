@@ -1,9 +1,10 @@
 /**
- * The log as the core sees it: the term of every entry, the members, and the newest entries themselves.
+ * The Raft core's in-memory view of the log: the term of every entry, the membership, and the newest entries themselves
+ * (the *tail*).
  *
- * Terms are stored as runs, because a term covers many entries. So the term of any index is known without reading the
- * disk, and memory does not grow with the log. Payloads older than the in-memory tail are on disk and must be fetched
- * (effect `fetch`).
+ * Terms are run-length encoded, because a term covers many entries. So the term of any index is known without reading
+ * the disk, and memory does not grow with the log. Payloads older than the tail are only on disk; the core requests
+ * them with a `fetch` effect.
  */
 import { assert, present } from "../../lib/assert.ts";
 import { type LogIndex, logIndex, type Term, term } from "../../lib/units.ts";
@@ -23,15 +24,15 @@ export interface LogBase {
 }
 
 export interface TermRun {
-  /** The first index of the run. */
+  /** The index of the first of the consecutive entries that have this term. */
   readonly from: LogIndex;
   readonly term: Term;
 }
 
 const noTerm = term(0);
-/** The base of a log from which nothing was removed. */
+/** The base of a log that has never been compacted: index 0, term 0. */
 export const zeroBase: LogBase = { index: logIndex(0), term: noTerm };
-/** Takes the place of an entry that was dropped from the tail, so that its payload can be freed. */
+/** Overwrites the array slot of an entry that was evicted from memory, so that its payload can be garbage-collected. */
 const droppedEntryPlaceholder: Entry = {
   index: logIndex(0),
   term: noTerm,
@@ -48,7 +49,7 @@ export class LogView {
   #runs: TermRun[];
   readonly #memberships: MembershipHistory;
   readonly #tailBytes: number;
-  /** The newest entries; `#tail[#head]` is the first one kept. */
+  /** The newest entries, which are cached in memory. The slots before the offset `#head` have been evicted. */
   #tail: Entry[];
   #head = 0;
   #bytes = 0;
@@ -91,26 +92,27 @@ export class LogView {
   }
 
   /**
-   * The index of the newest membership entry. It is at most the base index if the members are those of the base, and 0
-   * if the log contains none.
+   * The index of the newest membership entry, or 0 if the membership is unknown. If that entry was compacted, the
+   * result is at most `base.index`.
    */
   get membersFrom(): LogIndex {
     return this.#memberships.membersFrom;
   }
 
-  /** The members as of the entry at `index`, which must not be before the base. */
+  /** The membership in force at the entry `index`, which must not be before `base.index`. */
   membersAt(index: LogIndex): Membership | undefined {
     return this.#memberships.membersAt(index);
   }
 
-  /** Whether the log up to `index` contains the members. */
+  /** Whether the membership is known from the entries up to `index`. */
   knowsMembersAt(index: LogIndex): boolean {
     const [first] = this.#memberships.runs;
     return first !== undefined && first.from <= index;
   }
 
   /**
-   * Skip the membership entries that directly follow `index`. Returns the last of them, or `index` if there are none.
+   * Returns the index of the last of the consecutive membership entries that directly follow `index`, or `index` itself
+   * if the next entry is not a membership entry.
    */
   skipMemberships(index: LogIndex): LogIndex {
     const { runs } = this.#memberships;
@@ -120,12 +122,15 @@ export class LogView {
     return through;
   }
 
-  /** The first index of the in-memory tail; the last index + 1 if the tail is empty. */
+  /** The index of the oldest entry that is cached in memory, or `lastIndex + 1` if none is. */
   get tailFrom(): LogIndex {
     return logIndex(this.#last - (this.#tail.length - this.#head) + 1);
   }
 
-  /** The term of the entry at `index`; 0 for index 0; `undefined` after the last entry and before the base. */
+  /**
+   * The term of the entry at `index`, or `undefined` if that index is beyond the log or before its base. Index 0 has
+   * term 0.
+   */
   termAt(index: LogIndex): Term | undefined {
     if (index > this.#last || index < this.#base.index) return undefined;
     for (let i = this.#runs.length - 1; i >= 0; i--) {
@@ -136,7 +141,8 @@ export class LogView {
   }
 
   /**
-   * Whether a leader's log has the same entry at `index`. Compacted entries were committed, so every leader has them.
+   * Whether this log agrees with a leader whose entry at `index` has the term `ofTerm`. Always true for compacted
+   * entries: they were committed, so every leader has them.
    */
   matches(index: LogIndex, ofTerm: Term): boolean {
     return index < this.#base.index || this.termAt(index) === ofTerm;
@@ -187,8 +193,8 @@ export class LogView {
   }
 
   /**
-   * Entries from `from` on, as many as fit into `maxBytes` but at least one. Empty if `from` is after the last entry;
-   * `undefined` if `from` is no longer in the in-memory tail.
+   * Returns the cached entries starting at the index `from`: as many as fit into `maxBytes`, but at least one. Returns
+   * an empty list if `from` is beyond the log, and `undefined` if that entry is no longer in memory.
    */
   slice(from: LogIndex, maxBytes: number): readonly Entry[] | undefined {
     if (from > this.#last) return [];
@@ -231,7 +237,10 @@ export class LogView {
     this.#last = base.index;
   }
 
-  /** Drop the oldest entries of the tail while it exceeds its limit, but never an entry that is not durable yet. */
+  /**
+   * Evicts the oldest cached entries from memory until the cache is within its size limit. Entries after the index
+   * `durable` are never evicted, because they are not on disk yet.
+   */
   trim(durable: LogIndex): void {
     while (this.#bytes > this.#tailBytes && this.tailFrom <= durable && this.#head < this.#tail.length) {
       this.#dropFirst();

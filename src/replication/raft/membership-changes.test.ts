@@ -9,7 +9,7 @@ import { acknowledge, Replica } from "./one-replica.test-support.ts";
 const add: MembershipChange = { kind: "add", id: replicaId(4), address: "" };
 const remove = (id: number): MembershipChange => ({ kind: "remove", id: replicaId(id) });
 
-/** A leader whose followers answer and whose entries are all committed. */
+/** Creates a leader whose followers have acknowledged all its entries. */
 function settled(): Replica {
   const replica = new Replica();
   replica.becomeLeader();
@@ -27,7 +27,7 @@ function voters(replica: Replica): readonly number[] {
   return (replica.raft.log.members ?? []).filter(({ role }) => role === "voter").map(({ id }) => id);
 }
 
-test("only a leader changes the members, and only after it has committed an entry of its term", () => {
+test("only a leader changes the membership, and only after it has committed an entry of its own term", () => {
   const replica = new Replica();
   assert.equal(ask(replica, add), "not-leading");
   replica.becomeLeader();
@@ -37,7 +37,7 @@ test("only a leader changes the members, and only after it has committed an entr
   assert.equal(replica.raft.log.members?.length, 4);
 });
 
-test("a change waits for the previous one", () => {
+test("a membership change is refused until the previous one is committed", () => {
   const replica = settled();
   assert.equal(ask(replica, add), undefined);
   assert.equal(ask(replica, remove(3)), "too-early");
@@ -46,7 +46,7 @@ test("a change waits for the previous one", () => {
   assert.deepEqual(voters(replica), [1, 2]);
 });
 
-test("a change takes effect when it is appended: the removed member is no longer needed for a majority", () => {
+test("a removal takes effect when its entry is appended, so it commits without the removed member's acknowledgement", () => {
   const replica = settled();
   ask(replica, remove(3));
   const { commit } = replica.raft;
@@ -55,7 +55,7 @@ test("a change takes effect when it is appended: the removed member is no longer
   assert.equal(replica.raft.leaderState?.progress.has(replicaId(3)), false);
 });
 
-test("a change that would leave no responsive majority, or none with a complete state, is refused", () => {
+test("removing a member is refused if too few of the remaining voters are responsive and have a complete state", () => {
   const silent = settled();
   silent.tick(250);
   acknowledge(silent, 3);
@@ -67,7 +67,7 @@ test("a change that would leave no responsive majority, or none with a complete 
   assert.equal(ask(stateless, add), undefined);
 });
 
-test("a leader does not remove itself, but transfers leadership", () => {
+test("a leader that is asked to remove itself transfers leadership instead", () => {
   const replica = settled();
   replica.tick(20);
   assert.equal(ask(replica, remove(1)), "leads");
@@ -75,7 +75,7 @@ test("a leader does not remove itself, but transfers leadership", () => {
   assert.equal(replica.raft.leaderState?.transfer?.to, 3);
 });
 
-test("a learner is not counted, and is promoted once it has all entries", () => {
+test("a new member stays a learner until its addition is committed and it has caught up, and then becomes a voter", () => {
   const replica = settled();
   ask(replica, add);
   acknowledge(replica, 4);
@@ -87,7 +87,7 @@ test("a learner is not counted, and is promoted once it has all entries", () => 
   assert.deepEqual(voters(replica), [1, 2, 3, 4]);
 });
 
-test("a follower that does not know the members is not counted, and is sent them again", () => {
+test("a follower whose log lacks the membership does not count towards a commit, and the leader appends the membership again", () => {
   const replica = settled();
   replica.propose();
   const { lastIndex } = replica.raft.log;
@@ -97,7 +97,7 @@ test("a follower that does not know the members is not counted, and is sent them
   assert.equal(replica.raft.log.membersFrom, lastIndex + 1);
 });
 
-test("a follower that needs a snapshot does not count as responsive", () => {
+test("removing a member is refused if the remaining majority would depend on a follower that needs a snapshot", () => {
   const replica = new Replica({ log: [1, 1] });
   replica.becomeLeader();
   acknowledge(replica, 2);

@@ -24,7 +24,7 @@ import { isResponsive, newProgress, type Progress } from "./progress.ts";
 import { majority } from "./quorum.ts";
 import { type LeaderState, mayAppend, type Raft } from "./raft.ts";
 
-/** Why a change cannot begin now. */
+/** The reasons for which a membership change can be refused. */
 export type ChangeRefusal =
   | "not-leading"
   /** No entry of the current term is committed yet, or the previous change is not. */
@@ -44,10 +44,12 @@ export function changeRefusal(raft: Raft, change: MembershipChange): ChangeRefus
     return "not-leading";
   const after = applyChange(membersOf(raft), change);
   if (after === undefined) return "pointless";
-  // The first entry of a term is a membership entry, so this also waits for the first commit of the term.
+  // Refuse until the newest membership entry is committed. A term's first entry is a membership entry, so this also
+  // waits for the term's first commit.
   if (log.membersFrom > raft.commit) return "too-early";
   if (change.kind === "promote" && !isPromotable(leaderState.progress.get(change.id))) return "not-ready";
-  // Check this before the leader's own removal: a change that is impossible anyway must not cause a transfer.
+  // Check this before checking whether the leader would be removed, so that an impossible change does not trigger a
+  // leadership transfer.
   if (!majorityAnswers(raft, leaderState, after, change.kind === "remove")) return "no-majority";
   return isVoter(after, raft.config.id) ? undefined : "leads";
 }
@@ -65,8 +67,8 @@ function membersOf({ log }: Raft): Membership {
 }
 
 /**
- * Whether a majority of the voters is responsive. With `needsState`, only voters with a complete state count. Before a
- * removal this matters, because the removed member may have the only other copy.
+ * Whether a majority of the voters in `members` is responsive. With `needsState`, only voters with a complete state
+ * machine count. That matters before a removal, because the removed member may have the only other copy of the state.
  */
 function majorityAnswers(
   raft: Raft,
@@ -90,7 +92,7 @@ function majorityAnswers(
   return answering >= majority(voterCount(members));
 }
 
-/** Begin the change, unless `changeRefusal` gives a reason against it. */
+/** Starts a membership change, unless `changeRefusal` refuses it. */
 export function changeMembership(raft: Raft, change: MembershipChange): void {
   const refusal = changeRefusal(raft, change);
   if (refusal === "leads" && raft.leaderState !== undefined) transferLeadership(raft, raft.leaderState);
@@ -98,7 +100,7 @@ export function changeMembership(raft: Raft, change: MembershipChange): void {
   appendMembership(raft, present(applyChange(membersOf(raft), change), "a change with an effect"));
 }
 
-/** Called at every tick of a leader: promote a learner that has caught up and could serve. */
+/** Promotes a learner to voter if it has caught up and is able to serve clients. Called at every tick of a leader. */
 export function promoteLearner(raft: Raft, leaderState: LeaderState): void {
   for (const [id, progress] of leaderState.progress) {
     if (progress.voter || !isPromotable(progress)) continue;
@@ -110,14 +112,17 @@ export function promoteLearner(raft: Raft, leaderState: LeaderState): void {
 }
 
 /**
- * Append the current members again, for a follower whose log has compacted the newest membership entry. This changes
- * nothing, so it need not wait for an earlier change.
+ * Appends the current membership again, for a follower whose log no longer contains a membership entry. The entry
+ * changes nothing, so it need not wait for an earlier change to commit.
  */
 export function repeatMembership(raft: Raft): void {
   if (mayAppend(raft)) appendMembership(raft, membersOf(raft));
 }
 
-/** Does not check whether the change is allowed: the caller must have done so. */
+/**
+ * Appends a membership entry, and starts or stops replicating to the affected members. The caller must have checked
+ * that the change is allowed.
+ */
 export function appendMembership(raft: Raft, members: Membership): void {
   const { leaderState, log } = raft;
   assert(leaderState !== undefined, "only a leader appends");
@@ -134,6 +139,6 @@ export function appendMembership(raft: Raft, members: Membership): void {
   }
   for (const id of gone) leaderState.progress.delete(id);
   replicateToAll(raft);
-  // A smaller majority may be enough now.
+  // After a removal the majority is smaller, so more entries may be committed now.
   advanceCommit(raft);
 }

@@ -1,6 +1,6 @@
 /**
- * Which members were in force from which entry on. Truncating the log undoes a change; compacting it keeps the
- * members that are in force at the base.
+ * The history of the Raft group's membership, by log index. Truncating the log undoes the changes in the removed
+ * entries. Compacting it keeps the membership that is in force at the log's new start.
  */
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import { type Membership, sameMembers } from "./membership.ts";
@@ -12,7 +12,7 @@ export interface MembershipRun {
 }
 
 export class MembershipHistory {
-  /** The runs, in ascending order. Empty if the log does not contain the members. */
+  /** The memberships with their start indexes, in log order. Empty if the log contains no membership. */
   #runs: MembershipRun[];
 
   constructor(runs: readonly MembershipRun[]) {
@@ -23,7 +23,7 @@ export class MembershipHistory {
     return this.#runs;
   }
 
-  /** The newest members; `undefined` if unknown. */
+  /** The newest membership, or `undefined` if it is unknown. */
   get members(): Membership | undefined {
     return this.#runs.at(-1)?.members;
   }
@@ -33,24 +33,27 @@ export class MembershipHistory {
     return this.#runs.at(-1)?.from ?? logIndex(0);
   }
 
-  /** The members as of the entry at `index`, which must not be before the base. */
+  /** The membership in force at the entry `index`, which must not be before the log's base. */
   membersAt(index: LogIndex): Membership | undefined {
     return this.#runs.findLast(({ from }) => from <= index)?.members;
   }
 
-  /** An entry that repeats the same members keeps the same object, so that comparing references shows a change. */
+  /**
+   * Records a membership entry. If it lists the same members as before, the previous object is reused, so that callers
+   * can detect a change by comparing references.
+   */
   add({ from, members: said }: MembershipRun): void {
     const { members } = this;
     const again = members !== undefined && sameMembers(members, said);
     this.#runs.push({ from, members: again ? members : said });
   }
 
-  /** Remove what the entries from `index` on added. */
+  /** Forgets the membership entries at `index` and later. */
   truncate(index: LogIndex): void {
     if (this.membersFrom >= index) this.#runs = this.#runs.filter(({ from }) => from < index);
   }
 
-  /** The log was compacted up to `index`. */
+  /** Forgets the memberships that were superseded at or before `index`, after the log was compacted up to there. */
   compact(index: LogIndex): void {
     const inForce = this.#runs.findLastIndex(({ from }) => from <= index);
     if (inForce > 0) this.#runs = this.#runs.slice(inForce);

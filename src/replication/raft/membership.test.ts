@@ -26,7 +26,7 @@ function ids(members: Membership): readonly number[] {
   return members.map(({ id }) => id);
 }
 
-test("after any changes the members are sorted and unique, at most one voter has changed, and one remains", () => {
+test("every membership change keeps the members sorted and unique, changes at most one voter, and leaves at least one voter", () => {
   fc.assert(
     fc.property(changes, (all) => {
       let members = bootstrapMembership([replicaId(2), replicaId(1)]);
@@ -44,7 +44,7 @@ test("after any changes the members are sorted and unique, at most one voter has
   );
 });
 
-test("a new member joins as a learner, and a change without effect is rejected", () => {
+test("applyChange adds a new member as a learner, and returns undefined for a change that has no effect", () => {
   const members = bootstrapMembership([1, 2].map(replicaId));
   assert.equal(applyChange(members, { kind: "add", id: replicaId(2), address: "" }), undefined);
   assert.equal(applyChange(members, { kind: "promote", id: replicaId(2) }), undefined);
@@ -59,7 +59,7 @@ test("decoding an invalid membership throws DecodeError", () => {
     assert.throws(() => decodeMembership(bytes), DecodeError);
 });
 
-test("truncation undoes a change, compaction keeps the current members, and a reset removes them", () => {
+test("MembershipHistory undoes a change on truncation, keeps the current members on compaction, and forgets them on clear", () => {
   const [one, two, three] = [1, 2, 3].map((count) =>
     bootstrapMembership([1, 2, 3].slice(0, count).map(replicaId)),
   );

@@ -12,7 +12,7 @@ import { type ReplicaId, replicaId } from "../../lib/units.ts";
 export interface Member {
   readonly id: ReplicaId;
   readonly role: "voter" | "learner";
-  /** The network address. The core only stores it for the transport. */
+  /** The network address, as `host:port`. The Raft core only stores it for the network layer. */
   readonly address: string;
 }
 
@@ -50,7 +50,10 @@ export function sameMembers(a: Membership, b: Membership): boolean {
   });
 }
 
-/** The members after the change. `undefined` if it would change nothing, leave no voter, or exceed the limit. */
+/**
+ * Returns the membership after the change, or `undefined` if the change would have no effect, leave no voter, or exceed
+ * 15 members.
+ */
 export function applyChange(members: Membership, change: MembershipChange): Membership | undefined {
   const { id } = change;
   const before = members.find((member) => member.id === id);

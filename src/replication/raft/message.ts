@@ -1,15 +1,16 @@
 /**
- * The messages between replicas. There is one kind for each purpose, and no optional fields.
+ * The Raft messages between replicas. There is one kind for each purpose, and no optional fields.
  *
- * Every message carries its sender's *incarnation*, which counts the sender's starts. A replica that crashed may have
- * lost what it had acknowledged, so its peers ignore messages of an older incarnation once they know a newer one.
+ * Every message carries its sender's *incarnation*, a number that increases with each start of the sender's process. A
+ * replica that crashed may have lost what it had acknowledged, so its peers ignore messages of an older incarnation
+ * once they know a newer one.
  */
 import type { LogIndex, ReplicaId, Term } from "../../lib/units.ts";
 
 export interface Entry {
   readonly index: LogIndex;
   readonly term: Term;
-  /** `membership`: the payload lists the members that are in force from this entry on (membership.ts). */
+  /** A `membership` entry's payload lists the members that are in force from this entry on (membership.ts). */
   readonly kind: "command" | "membership";
   /** The payload, which is never empty for a command. */
   readonly payload: Uint8Array;
@@ -23,8 +24,8 @@ export interface Envelope {
 }
 
 /**
- * RequestVote (Raft §5.2, figure 2). Also PreVote (thesis 9.6), whose `term` is the one that the candidate would
- * begin.
+ * Raft's RequestVote (§5.2, figure 2). With `pre`, it is a PreVote (thesis 9.6), whose `term` is the one that the
+ * candidate would begin.
  */
 export interface VoteRequest extends Envelope {
   readonly kind: "vote-request";
@@ -32,8 +33,8 @@ export interface VoteRequest extends Envelope {
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
   /**
-   * The current leader asked for this election, so voters do not ignore it although they still hear that leader
-   * (thesis 3.10).
+   * Set if the current leader asked for this election, to transfer leadership. Voters then answer the request even
+   * though they still hear from that leader (thesis 3.10).
    */
   readonly transfer: boolean;
 }
@@ -52,14 +53,14 @@ export interface VoteReply extends Envelope {
   readonly kind: "vote-reply";
   readonly pre: boolean;
   /**
-   * The incarnation that requested the vote. A candidate that lost its disk may campaign again in the same term, with
-   * another log.
+   * The candidate's incarnation in the request that this answers. A candidate that lost its disk may campaign again in
+   * the same term with a different log, and must not count votes from before.
    */
   readonly requestIncarnation: number;
   readonly ballot: Ballot;
   /**
-   * The voter led the term just before, and all leases have expired: the new leader need not wait for them
-   * (leases.ts).
+   * Set if the voter was the leader of the previous term, and all its leases have expired. The new leader then need not
+   * wait for them (leases.ts).
    */
   readonly leasesDrained: boolean;
 }
@@ -71,13 +72,16 @@ export interface Append extends Envelope {
   readonly prevTerm: Term;
   readonly entries: readonly Entry[];
   readonly commit: LogIndex;
-  /** The base of the leader's log. A follower that lacks entries up to here needs a snapshot. */
+  /** The index up to which the leader's log is compacted. A follower that lacks entries up to here needs a snapshot. */
   readonly base: LogIndex;
-  /** Returned in the reply, to show which round of the leader it confirms (thesis 6.4). */
+  /**
+   * The number of the leader's heartbeat round. The follower echoes it, so that the leader knows which round a reply
+   * confirms (thesis 6.4).
+   */
   readonly round: number;
   /**
-   * The receiver's incarnation if it again holds every entry that it may have acknowledged in earlier incarnations;
-   * otherwise 0.
+   * Tells a restarted follower that it has caught up. It is the follower's incarnation if the follower again holds
+   * every entry that it may have acknowledged before the restart, and otherwise 0.
    */
   readonly caughtUpIncarnation: number;
 }
@@ -113,8 +117,8 @@ interface Reply extends Envelope {
 }
 
 /**
- * The follower accepts the leader's term. Its entries are still being written, so this confirms the round but
- * acknowledges no entry.
+ * An immediate reply to an append whose entries are still being written to disk. It confirms the leader's term and
+ * heartbeat round, but acknowledges no entry.
  */
 export interface Received extends Reply {
   readonly kind: "received";
@@ -123,8 +127,8 @@ export interface Received extends Reply {
 export interface Accepted extends Reply {
   readonly kind: "accepted";
   /**
-   * The follower holds the leader's entries up to here durably. Never more than what the acknowledged message
-   * contained.
+   * The index up to which the follower durably holds the leader's entries. It never exceeds the last index of the
+   * append message that this answers.
    */
   readonly match: LogIndex;
 }
@@ -147,8 +151,8 @@ export interface TimeoutNow extends Envelope {
 }
 
 /**
- * Sent by a recovering replica to all others: it requests a barrier that every other member has confirmed
- * (recovery.ts).
+ * Sent to all other replicas by one that has lost its log. It asks for a *recovery barrier*: a log index, confirmed by
+ * every other member, up to which it must copy the log before it may vote again (recovery.ts).
  */
 export interface RecoverRequest extends Envelope {
   readonly kind: "recover-request";
@@ -156,29 +160,32 @@ export interface RecoverRequest extends Envelope {
 
 export interface RecoverGrant extends Envelope {
   readonly kind: "recover-grant";
-  /** The incarnation that requested the barrier. */
+  /** The recovering replica's incarnation in the `RecoverRequest` that this answers. */
   readonly requestIncarnation: number;
-  /** The leader's last index when it began the round that all others have confirmed. */
+  /**
+   * The index up to which the recovering replica must copy the log: the leader's last index at the start of a heartbeat
+   * round that all other members confirmed.
+   */
   readonly index: LogIndex;
 }
 
 /**
- * The receiver sent a message with an outdated incarnation: it has lost count of its starts. Its peers ignore it
- * until it restarts with a newer incarnation.
+ * Tells a replica that its incarnation number is lower than one it has used before, because it lost its counter. Its
+ * peers ignore it until it restarts with a higher number.
  */
 export interface StaleIncarnation extends Envelope {
   readonly kind: "stale-incarnation";
-  /** The newest incarnation of the receiver that the sender knows. */
+  /** The highest incarnation number that the sender has seen from the receiver. */
   readonly newestKnown: number;
 }
 
-/** The leader has committed all its entries, and suspends its heartbeats (quiescence.ts). */
+/** Tells followers that the leader has committed all its entries, and is suspending its heartbeats (quiescence.ts). */
 export interface Quiesce extends Envelope {
   readonly kind: "quiesce";
   readonly commit: LogIndex;
 }
 
-/** A follower expects heartbeats again. */
+/** Sent by a follower to ask an idle leader to resume its heartbeats. */
 interface Wake extends Envelope {
   readonly kind: "wake";
 }

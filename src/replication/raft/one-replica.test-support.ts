@@ -14,7 +14,7 @@ import { step } from "./step.ts";
 interface Start {
   readonly term?: number;
   readonly votedFor?: number;
-  /** The term of each entry. */
+  /** The initial log, given as the term of each entry. */
   readonly log?: readonly number[];
   readonly members?: number;
   readonly leaseMs?: number;
@@ -68,10 +68,13 @@ const defaults = {
   "stale-incarnation": { newestKnown: 1 },
 } satisfies { [K in Kind]: Required<Fields<K>> };
 
-/** About 200 entries stay in memory. */
+/** The size of the in-memory entry cache: enough for about 200 of the tests' entries. */
 const tailBytes = 100_000;
 
-/** Replica 1, with a disk that is as fast or slow as the test wants. */
+/**
+ * A single Raft core under test, with id 1. The test controls its clock, its incoming messages, and when its disk
+ * writes complete.
+ */
 export class Replica {
   readonly raft: Raft;
   now = 0;
@@ -134,7 +137,7 @@ export class Replica {
     });
   }
 
-  /** The effects since the last call. */
+  /** Returns the effects that the Raft core has emitted since the last call. */
   takeEffects(): readonly Effect[] {
     const effects = this.#effects;
     this.#effects = [];
@@ -175,7 +178,7 @@ export class Replica {
   }
 }
 
-/** Follower `from` acknowledges everything in the leader's log. */
+/** Sends the leader `replica` an acknowledgement of its whole log from the follower with the id `from`. */
 export function acknowledge(replica: Replica, from: number): void {
   const match = replica.raft.log.lastIndex;
   const round = replica.raft.leaderState?.round ?? 0;

@@ -16,7 +16,7 @@ const stepDown: readonly (readonly [string, (replica: Replica) => void])[] = [
 ];
 
 for (const [role, become] of stepDown) {
-  test(`§5.1: if one server's term is smaller than the other's, it updates to the larger value: a ${role}`, () => {
+  test(`§5.1: a ${role} that receives a message with a higher term adopts that term and is then a follower`, () => {
     const replica = new Replica({ term: 1 });
     become(replica);
     replica.receive("append", 2, 9);
@@ -95,7 +95,7 @@ test("§5.2: each server votes for at most one candidate in a given term, first 
   ] as const);
 });
 
-test("§5.2: a vote survives a crash and the end of a candidacy", () => {
+test("§5.2: a server keeps its vote for the term after a restart, and after it steps down as candidate", () => {
   const restarted = new Replica({ term: 4, votedFor: 3 });
   restarted.receive("vote-request", 2, 4);
   assert.equal(restarted.takeSent("vote-reply")[0]?.ballot, "refused");
@@ -109,7 +109,7 @@ test("§5.2: a vote survives a crash and the end of a candidacy", () => {
   assert.equal(candidate.raft.votedFor, 1);
 });
 
-test("figure 2: term and vote are on stable storage before the answer", () => {
+test("figure 2: a server writes its term and vote to stable storage before it answers a vote request", () => {
   const replica = new Replica();
   replica.fastDisk = false;
   replica.receive("vote-request", 2, 1);
@@ -127,7 +127,7 @@ test("figure 2: a candidate asks for votes only when its own vote is on stable s
   assert.equal(replica.takeSent("vote-request").length, 2);
 });
 
-test("§5.2: a candidate that hears a leader of at least its term returns to follower state", () => {
+test("§5.2: a candidate becomes a follower when it hears from a leader of the same or a higher term", () => {
   const replica = new Replica();
   replica.becomeCandidate();
   replica.receive("append", 3, replica.raft.term);
@@ -135,7 +135,7 @@ test("§5.2: a candidate that hears a leader of at least its term returns to fol
   assert.equal(replica.raft.leader, 3);
 });
 
-test("§5.2: a candidate rejects a leader of a smaller term and continues", () => {
+test("§5.2: a candidate stays a candidate when it hears from a leader of a lower term", () => {
   const replica = new Replica({ term: 3 });
   replica.becomeCandidate();
   replica.receive("append", 3, 3);
@@ -151,7 +151,7 @@ test("§5.2: a candidate that neither wins nor loses times out and starts a new 
   assert.equal(replica.raft.term, 2);
 });
 
-test("§5.2: a leader sends heartbeats to all", () => {
+test("§5.2: a leader sends periodic heartbeats to all followers", () => {
   const replica = new Replica();
   replica.becomeLeader();
   replica.takeEffects();
@@ -193,7 +193,7 @@ test("§5.3: an entry is committed once it is on a majority, and the leader coun
   assert.equal(replica.raft.commit, 2);
 });
 
-test("§5.3: the leader keeps the highest committed index and includes it in further appends", () => {
+test("§5.3: the leader includes its commit index in later AppendEntries messages", () => {
   const replica = new Replica();
   replica.becomeLeader();
   acknowledge(replica, 2);
@@ -202,7 +202,7 @@ test("§5.3: the leader keeps the highest committed index and includes it in fur
   assert.ok(replica.takeSent("append").every((append) => append.commit === 1));
 });
 
-test("§5.3: a follower that learns that an entry is committed delivers it once its own disk has it", () => {
+test("§5.3: a follower delivers a committed entry only after its own disk has it", () => {
   const replica = new Replica();
   replica.fastDisk = false;
   replica.receive("append", 2, 1, { entries: [entry(1, 1)], commit: logIndex(1) });
@@ -265,7 +265,7 @@ test("figure 2: a delayed request does not delete entries that the log already h
   assert.deepEqual(matches, [3, 1], "an acknowledgement says no more than what was in the request");
 });
 
-test("figure 2: a follower's commit index is at most that of the last new entry", () => {
+test("figure 2: a follower's commit index never passes the last entry that the append message confirmed", () => {
   const replica = new Replica({ log: [1, 1, 1] });
   replica.receive("append", 2, 2, { prevIndex: logIndex(1), prevTerm: term(1), commit: logIndex(3) });
   assert.equal(replica.raft.commit, 1);
@@ -282,7 +282,7 @@ const upToDate: readonly (readonly [readonly number[], number, number, boolean])
 for (const [log, lastIndex, lastTerm, granted] of upToDate) {
   for (const pre of [false, true]) {
     const what = `${pre ? "pre-vote" : "vote"} for a log that ends with ${lastIndex} of term ${lastTerm}`;
-    test(`§5.4.1: a voter with the log [${log}] ${granted ? "gives" : "denies"} its ${what}`, () => {
+    test(`§5.4.1: a voter whose entries have the terms [${log}] ${granted ? "gives" : "denies"} its ${what}`, () => {
       const replica = new Replica({ log });
       const last = { lastIndex: logIndex(lastIndex), lastTerm: term(lastTerm) };
       replica.receive("vote-request", 2, 9, { ...last, pre });

@@ -20,7 +20,7 @@ test("a follower with a hung disk queues only one acknowledgement, however many 
   );
 });
 
-test("a replica with a hung disk queues only one reply to a leader of a newer term", () => {
+test("a follower with a hung disk does not pile up replies to repeated appends from a new leader", () => {
   const replica = new Replica({ term: 1 });
   replica.fastDisk = false;
   for (let round = 1; round < 100; round++) {

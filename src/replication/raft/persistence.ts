@@ -1,9 +1,9 @@
 /**
- * Ensures that a replica makes no promise before it is durable.
+ * Ensures that a replica sends no vote or acknowledgement before the state behind it is on disk.
  *
- * All changes of a step are written together, as one write with a ticket. A message that makes a promise (a vote, an
- * acknowledgement, a candidacy) is held until the write that it depends on is durable. All other messages leave at
- * once, so a leader's appends travel while its own disk is still writing.
+ * All changes of a step are written together, as one write with a sequence number (its *ticket*). A message that makes
+ * a promise (a vote, an acknowledgement, a candidacy) is held until the write that it depends on is durable. All other
+ * messages leave at once, so a leader's appends travel while its own disk is still writing.
  */
 import { assert } from "../../lib/assert.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
@@ -37,8 +37,8 @@ function holdMessage(raft: Raft, message: Message, ticket: number): void {
     send(raft, message);
     return;
   }
-  // While its disk hangs, a follower keeps hearing from its leader. Only the last of its equal replies to the
-  // same write is needed.
+  // A follower with a hung disk keeps getting heartbeats, and its replies would pile up. Merge replies of the same kind
+  // that wait for the same write.
   const { heldMessages } = raft;
   const before = heldMessages.findLastIndex(
     (one) => one.ticket === ticket && isRepeated(one.message, message),
@@ -51,21 +51,24 @@ function isRepeated(a: Message, b: Message): boolean {
   return a.kind === b.kind && a.term === b.term && (b.kind === "received" || b.kind === "accepted");
 }
 
-/** Remove the entries from `from` on in memory. On disk, they disappear when their replacements are written. */
+/**
+ * Removes the entries at the index `from` and later from the in-memory log. On disk, they disappear when their
+ * replacements are written.
+ */
 export function truncateLog(raft: Raft, from: LogIndex): void {
   assert(from > raft.commit, () => `cannot truncate at ${from}: entries up to ${raft.commit} are committed`);
   raft.effects.push({ kind: "truncated", from, to: raft.log.lastIndex });
   raft.log.truncate(from);
   if (raft.durable >= from) raft.durable = logIndex(from - 1);
   if (raft.firstUnwritten > from) raft.firstUnwritten = from;
-  // A pending write will be followed by one that replaces some of its entries. So its completion makes only
-  // the entries before them durable.
+  // Pending writes may contain truncated entries. When such a write completes, only the entries before `from` count as
+  // durable.
   for (const write of raft.pendingWrites) if (write.lastIndex >= from) write.lastIndex = logIndex(from - 1);
 }
 
 /**
- * A snapshot that includes all entries up to `base` was installed. If this log contains the entry at `base`, it
- * continues; otherwise it is reset to begin after `base`, together with the current term and vote.
+ * Updates the log after a snapshot up to `base` was installed. If the log contains the entry `base`, it is kept.
+ * Otherwise it is emptied to continue after `base`, and the current term and vote are written again.
  */
 export function restoreLog(raft: Raft, base: LogBase): void {
   if (base.index < raft.log.base.index) return;
@@ -75,7 +78,7 @@ export function restoreLog(raft: Raft, base: LogBase): void {
     raft.log.reset(base);
     raft.firstUnwritten = logIndex(base.index + 1);
     raft.durable = base.index;
-    // Acknowledgements that wait for a replaced write refer to entries that no longer exist.
+    // Drop pending writes and held acknowledgements, because they refer to entries that no longer exist.
     raft.pendingWrites.length = 0;
     raft.heldMessages = raft.heldMessages.filter(({ message }) => message.kind !== "accepted");
     const ticket = nextTicket(raft);
@@ -89,7 +92,7 @@ export function restoreLog(raft: Raft, base: LogBase): void {
   if (raft.delivered < base.index) raft.delivered = base.index;
 }
 
-/** At the end of a step, write everything that the step changed. */
+/** Emits one `persist` effect for the entries, term and vote that this step changed. Called at the end of each step. */
 export function writeChanges(raft: Raft): void {
   const { log } = raft;
   const entries = log.slice(raft.firstUnwritten, Number.MAX_SAFE_INTEGER);
@@ -113,8 +116,9 @@ function nextTicket(raft: Raft): number {
 }
 
 /**
- * Mark a write as durable, except entries that a later write replaces. Comparing terms would not be enough: entries
- * can be truncated and then written again unchanged while a write is pending (etcd's append ABA race).
+ * Handles the completion of all writes up to `ticket`. Their entries are now durable, except those that were truncated
+ * meanwhile. Comparing terms would not be enough to detect that: entries can be truncated and then appended again
+ * unchanged while a write is pending (the ABA race known from etcd's Raft).
  */
 export function handlePersisted(raft: Raft, ticket: number): void {
   assert(
@@ -142,7 +146,7 @@ function releaseHeldMessages(raft: Raft): void {
   for (const held of raft.heldMessages) {
     if (held.ticket > raft.persistedTicket) waiting.push(held);
     else if (held.message.term === raft.term) {
-      // The last of several acknowledgements to the same leader includes the others.
+      // Merge the acknowledgements into one, because the highest index implies the others.
       if (held.message.kind === "accepted") accepted = mergeAccepted(accepted, held.message);
       else send(raft, held.message);
     }

@@ -18,7 +18,8 @@ interface InFlight {
 }
 
 /**
- * A recovering follower's request: the round that will answer it, and the leader's last index when that round began.
+ * A pending request from a follower that lost its log (recovery.ts). `round` is the heartbeat round that all other
+ * voters must confirm. `index` is the leader's last index at the start of that round.
  */
 export interface BarrierRequest {
   readonly incarnation: number;
@@ -27,42 +28,45 @@ export interface BarrierRequest {
 }
 
 export interface Progress {
-  /** False for a learner, which receives the same entries but is not counted. */
+  /** False for a learner, which receives the same entries but does not count towards a majority. */
   voter: boolean;
   mode: "probe" | "pipeline" | "fetch" | "snapshot";
   /** The follower holds all entries up to here durably. Never falls within one incarnation of the follower. */
   match: LogIndex;
   /** The next entry to send. */
   next: LogIndex;
-  /** In `probe`: an append was sent, and has been neither answered nor given up by a later round. */
+  /** In `probe` mode: whether a probe is outstanding. It is cleared by the reply, or by the next heartbeat round. */
   probeSent: boolean;
-  /** In `fetch`: the index that was requested last. Results of older requests are ignored. */
+  /** In `fetch` mode: the start index of the latest disk read for this follower. Results of older reads are ignored. */
   fetchFrom: LogIndex;
   inFlight: InFlight[];
   inFlightBytes: number;
-  /** The newest round of the leader that the follower has confirmed. */
+  /** The number of the newest heartbeat round that the follower has answered. */
   round: number;
-  /** The round that is being timed, and when it was sent. Its reply, or that of a later round, gives a sample. */
+  /**
+   * The heartbeat round that is being used to measure the follower's response time, and when it was sent. A reply to
+   * this or a later round ends the measurement.
+   */
   timedRound: { readonly round: number; readonly sentAt: number } | undefined;
   /**
-   * A moving average of how long the follower takes to answer a round, without writing entries to disk. Infinite until
-   * it was measured; kept while the follower is silent.
+   * A moving average of how long the follower takes to answer a heartbeat, excluding disk writes. It is infinite until
+   * first measured, and keeps its value while the follower is silent.
    */
   answerMs: number;
-  /** The follower's readiness as of its last reply. */
+  /** Whether the follower could lead, according to its last reply. */
   readiness: Readiness;
   /** Whether the follower's log contains the membership, as reported by its current incarnation. */
   knowsMembers: boolean;
   /** A follower whose disk is full is sent no entries. */
   diskSpace: DiskSpace;
-  /** Set while a recovering follower waits for a barrier. */
+  /** Set while a follower that lost its log is waiting to be told up to which index it must catch up (recovery.ts). */
   barrier: BarrierRequest | undefined;
   /** When the follower last answered; and since when it has been caught up and able to lead without interruption. */
   lastContactAt: number;
   caughtUpSince: number | undefined;
   /**
-   * The leader's last index when this incarnation of the follower appeared. Once `match` reaches it, the follower
-   * holds every entry that it may have acknowledged before.
+   * The leader's last index when it first heard from the follower after the follower's latest start. Once `match`
+   * reaches this index, the follower again holds every entry that it may have acknowledged before.
    */
   catchUpIndex: LogIndex;
 }
@@ -102,7 +106,10 @@ export function isResponsive({ lastContactAt }: Progress, now: number): boolean 
   return now - lastContactAt < silentMs;
 }
 
-/** The follower has answered `round`. Call this before `lastContactAt` is updated. */
+/**
+ * Updates the follower's average response time when it has answered the heartbeat `round`. Call this before
+ * `lastContactAt` is updated.
+ */
 export function recordAnswer(progress: Progress, round: number, now: number): void {
   const { timedRound, answerMs } = progress;
   if (timedRound === undefined || round < timedRound.round) return;
@@ -110,7 +117,7 @@ export function recordAnswer(progress: Progress, round: number, now: number): vo
   // The first reply after a silence would only measure how long the follower was down, paused or cut off.
   if (!isResponsive(progress, now)) return;
   const sampleMs = now - timedRound.sentAt;
-  // The weight of TCP's smoothed round-trip time (RFC 6298).
+  // A new sample has the weight 1/8, as in TCP's smoothed round-trip time (RFC 6298).
   progress.answerMs = Number.isFinite(answerMs) ? answerMs + (sampleMs - answerMs) / 8 : sampleMs;
 }
 
@@ -120,7 +127,10 @@ export function markUnreachable(progress: Progress): void {
   progress.caughtUpSince = undefined;
 }
 
-/** The follower rejected an append, or restarted: search for the last common entry before `next`. */
+/**
+ * Switches the follower to `probe` mode, which searches backwards from `next` for the last entry that both logs share.
+ * Used after the follower rejects an append or restarts.
+ */
 export function probeFrom(progress: Progress, next: LogIndex): void {
   progress.mode = "probe";
   progress.next = next;
@@ -130,8 +140,8 @@ export function probeFrom(progress: Progress, next: LogIndex): void {
 }
 
 /**
- * The follower answered a probe: send from `next` on without waiting for replies. Earlier probes may be lost, so they
- * no longer occupy the window.
+ * Switches the follower to `pipeline` mode after a successful probe: entries are sent from the index `next` without
+ * waiting for replies. Earlier probes may have been lost, so they no longer count as in flight.
  */
 export function pipelineFrom(progress: Progress, next: LogIndex): void {
   probeFrom(progress, next);
@@ -150,7 +160,9 @@ export function recordSent(progress: Progress, last: LogIndex, bytes: number): v
   progress.inFlightBytes += bytes;
 }
 
-/** The follower holds all entries up to `match`. */
+/**
+ * Records that the follower has acknowledged all entries up to `match`, and frees their space in the in-flight window.
+ */
 export function recordMatch(progress: Progress, match: LogIndex): void {
   if (match > progress.match) progress.match = match;
   if (progress.next <= progress.match) progress.next = logIndex(progress.match + 1);

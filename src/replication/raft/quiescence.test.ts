@@ -27,7 +27,7 @@ function follower(commit = 1): Replica {
   return replica;
 }
 
-test("a leader quiesces once all followers have caught up, and steps down if they do not answer afterwards", () => {
+test("an idle leader suspends heartbeats once all followers have caught up, and steps down if they do not answer its next entry", () => {
   const replica = leader();
   replica.propose();
   acknowledge(replica, 2);
@@ -42,7 +42,7 @@ test("a leader quiesces once all followers have caught up, and steps down if the
   assert.equal(replica.raft.role, "follower");
 });
 
-test("a live lease prevents quiescence, and quiescence does not extend the time for granting leases", () => {
+test("a leader keeps sending heartbeats while a lease is live, and grants no lease after it has suspended them", () => {
   const replica = leader();
   replica.input({ kind: "lease", holder: 1, fresh: true });
   replica.input({ kind: "quiesce" });
@@ -54,7 +54,7 @@ test("a live lease prevents quiescence, and quiescence does not extend the time 
   assert.deepEqual(replica.takeEffects(), [{ kind: "lease-refused", holder: 2 }]);
 });
 
-test("a restarted follower's campaign wakes a quiesced group, and wins no vote", () => {
+test("a pre-vote request makes an idle group resume its heartbeats, and gets no vote", () => {
   const [leading, following] = [leader(), follower()];
   leading.input({ kind: "quiesce" });
   leading.takeEffects();
@@ -67,7 +67,7 @@ test("a restarted follower's campaign wakes a quiesced group, and wins no vote",
   assert.deepEqual(sent, [["append", "append"], ["wake"]]);
 });
 
-test("a quiesced follower's election timeout starts when it is first woken, or when quiescence expires", () => {
+test("while heartbeats are suspended, a follower's election timeout starts only at its first wake-up, or when the suspension expires", () => {
   const [woken, alone] = [follower(), follower()];
   for (let i = 0; i < 10; i++) {
     woken.input({ kind: "wake" });

@@ -1,9 +1,9 @@
 /**
- * An idle group needs no heartbeats (compare CockroachDB's quiescence). A leader whose followers have all its entries
- * tells them to postpone their election timeouts by `quiesceMs`. Any work, and any doubt about the leader, wakes the
- * group sooner.
+ * Quiescence: an idle Raft group suspends its heartbeats, as in CockroachDB. A leader whose followers have all its
+ * entries tells them to postpone their election timeouts by `quiesceMs`. Any work, and any doubt about the leader,
+ * wakes the group sooner.
  *
- * This moves only timeouts, on which safety does not depend. Leases still count from the last confirmed round.
+ * This only moves timeouts, on which safety does not depend. Leases still count from the last confirmed heartbeat.
  */
 
 import { commitTo } from "./commit.ts";
@@ -32,7 +32,9 @@ function isIdle(raft: Raft, leaderState: LeaderState): boolean {
   );
 }
 
-/** Lets the leader quiesce if the group is idle. It is called at the end of every step. */
+/**
+ * Suspends the leader's heartbeats if the group is idle and the driver has allowed it. Called at the end of every step.
+ */
 export function quiesceIfIdle(raft: Raft): void {
   const { leaderState } = raft;
   if (!leaderState?.mayQuiesce || !isIdle(raft, leaderState)) return;
@@ -48,7 +50,10 @@ function setSilence(leaderState: LeaderState, until: number): void {
   for (const progress of leaderState.progress.values()) progress.lastContactAt = until;
 }
 
-/** A follower is quiesced while its last contact with the leader lies in the future. So the next append wakes it. */
+/**
+ * Postpones a follower's election timeout when the leader suspends its heartbeats. This is done by setting
+ * `leaderContactAt` to a future time, so the next append, which resets that time, ends the suspension.
+ */
 export function handleQuiesce(raft: Raft, { from, term, commit }: Quiesce): void {
   const { lastIndex, lastTerm } = raft.log;
   if (term !== raft.term || from !== raft.leader || lastIndex !== commit || lastTerm !== term) return;
@@ -59,8 +64,8 @@ export function handleQuiesce(raft: Raft, { from, term, commit }: Quiesce): void
 }
 
 /**
- * Ends quiescence, so that timeouts count from now. A replica that is awake ignores this, so repeated calls cannot
- * postpone an election.
+ * Ends a suspension of heartbeats, so that timeouts count from now. It has no effect on a replica that is not quiesced,
+ * so repeated calls cannot postpone an election.
  */
 export function wake(raft: Raft): void {
   const { now, leaderState, leader, leaderContactAt = now } = raft;
@@ -69,7 +74,7 @@ export function wake(raft: Raft): void {
   } else if (now < leaderContactAt && leader !== undefined) {
     raft.leaderContactAt = now;
     raft.electionAt -= leaderContactAt - now;
-    // A healthy leader must resume its heartbeats before this follower times out.
+    // Wake the leader too, so that it resumes its heartbeats before this follower times out.
     send(raft, { ...envelope(raft, leader), kind: "wake" });
   }
 }

@@ -22,7 +22,7 @@ const no = "refused";
 const doubtful = "doubtful";
 const abstained = "abstained";
 
-/** Tallies an election in which the first voters have sent these ballots. */
+/** Counts an election in which replica 1 has cast the first of `ballots`, replica 2 the second, and so on. */
 function tallied(ballots: readonly Ballot[], members: Membership): Tally {
   return tally(new Map(ballots.map((ballot, i) => [replicaId(i + 1), ballot])), members);
 }
@@ -32,17 +32,17 @@ function group(voters: number, learners = 0): Membership {
   return members.map((member, i) => (i < voters ? member : { ...member, role: "learner" }));
 }
 
-test("votes of learners are not counted", () => {
+test("votes of learners do not count in an election", () => {
   assert.equal(tallied([yes, no, no, yes, yes], group(3, 2)), "lost");
   assert.equal(tallied([yes], group(1, 2)), "won");
 });
 
-test("an election that depends on a doubtful vote does not wait for learners", () => {
+test("an election that needs every voter, because one voter's log was torn, does not also wait for learners", () => {
   assert.equal(tallied([doubtful, no], group(1, 1)), "won");
   assert.equal(tallied([doubtful, yes, no], group(2, 1)), "won");
 });
 
-test("votes of replicas that are not members are not counted", () => {
+test("votes of replicas that are not members do not count in an election", () => {
   const ballots = [1, 8, 9].map((id) => [replicaId(id), yes] as const);
   assert.equal(tally(new Map(ballots), group(3)), "open");
 });
@@ -73,7 +73,7 @@ const elections = [
 ] as const satisfies readonly (readonly [readonly Ballot[], number, Tally])[];
 
 for (const [ballots, members, result] of elections) {
-  test(`with ${members} members and the ballots ${ballots.join(", ")}, the election is ${result}`, () => {
+  test(`counting the ballots [${ballots.join(", ")}] in a group of ${members} voters gives the election result: ${result}`, () => {
     assert.equal(tallied(ballots, group(members)), result);
   });
 }

@@ -1,4 +1,4 @@
-/** Majorities. Everything rests on this file, so it is kept small enough to check by eye. */
+/** Majority calculations. Raft's safety rests on this file, so it is kept small enough to check by eye. */
 import type { ReplicaId } from "../../lib/units.ts";
 import type { Membership } from "./membership.ts";
 import type { Ballot } from "./message.ts";
@@ -7,7 +7,10 @@ export function majority(members: number): number {
   return Math.floor(members / 2) + 1;
 }
 
-/** The largest value that a majority has reached. `reached` holds one value for each voter. */
+/**
+ * Returns the largest value (such as a log index) that a majority of the voters has reached. `reached` holds one value
+ * for each voter.
+ */
 export function largestOfMajority(reached: readonly number[]): number {
   const sorted = [...reached].sort((a, b) => b - a);
   return sorted[majority(reached.length) - 1] ?? 0;
@@ -24,13 +27,13 @@ export function mayHaveLostEntries(ballots: ReadonlyMap<ReplicaId, Ballot>, memb
 export type Tally = "won" | "lost" | "open";
 
 /**
- * The result of an election so far. Only ballots of voters are counted.
+ * Returns the result of an election so far. Only ballots of voters count.
  *
- * A voter that cut a torn tail may have forgotten an entry that it had acknowledged, so its vote is *doubtful*.
- * Doubtful votes decide an election only if every voter that does not abstain grants its vote. Then any other holder
- * of that entry has voted too, and the winner's log is at least as up to date. The entry can be lost only together
- * with more disks than a minority: those of the voters that abstain, and all others that held it. (The write-ahead
- * log ensures that membership entries cannot be lost with a torn tail.)
+ * A voter whose log had a torn end may have lost an entry that it had acknowledged, so its vote is *doubtful*. Doubtful
+ * votes count only if every voter that does not abstain grants its vote. Then any other holder of that entry has voted
+ * too, so the winner's log is at least as up to date as that holder's. The entry can thus be lost only if more than a
+ * minority of the disks fail: those of the abstaining voters, and all others that held it. (The write-ahead log ensures
+ * that membership entries cannot be lost with a torn end.)
  */
 export function tally(ballots: ReadonlyMap<ReplicaId, Ballot>, members: Membership): Tally {
   const count = { granted: 0, doubtful: 0, refused: 0, abstained: 0 };

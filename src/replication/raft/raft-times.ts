@@ -1,12 +1,21 @@
-/** Times of the replicated log, in milliseconds of a monotonic clock. */
+/** Timeouts and intervals of the Raft protocol, in milliseconds of a monotonic clock. */
 export const raftTimes = {
-  /** How often the core gets a tick while it is busy (tick-rest.ts). Its timeouts are multiples of this. */
+  /**
+   * The interval between ticks of the Raft core while it is busy. When idle, it ticks less often (tick-rest.ts). The
+   * timeouts are multiples of this.
+   */
   tickMs: 10,
   heartbeatMs: 50,
-  /** An idle group is silent for this long at most (quiescence.ts). The market's tick, once a second, comes sooner. */
+  /**
+   * The longest time for which an idle group suspends its heartbeats (quiescence.ts). Normally the market's next tick
+   * command, appended once a second, ends the suspension first.
+   */
   quiesceMs: 1_100,
   electionTimeoutMinMs: 300,
-  /** A follower waits for min + a bias by rank + random(0…this) before it starts an election. */
+  /**
+   * The scale of the variable part of the election timeout. To `electionTimeoutMinMs`, a follower adds half of this for
+   * each voter with a higher id, and a random time of up to half of this.
+   */
   electionTimeoutSpreadMs: 150,
   /**
    * A disk is considered hung if writes are pending and none has completed for this long. A leader then transfers its
@@ -14,8 +23,9 @@ export const raftTimes = {
    */
   diskHangsMs: 1_000,
   /**
-   * A leader waits this long before it transfers leadership to a replica whose own disk hung recently. If all disks
-   * are slow, leadership would otherwise move in circles, and each election causes more writes.
+   * If all possible successors have had a hung disk recently too, a leader transfers leadership only after its own disk
+   * has hung for this long. Otherwise, if all disks were slow, the replicas would keep passing leadership around, and
+   * each election causes more writes.
    */
   diskHangsLongMs: 3_000,
   /** After a disk hang, a replica is not made leader for this long. */

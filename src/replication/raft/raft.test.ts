@@ -30,15 +30,15 @@ function restarted(doubtful: boolean, commit: number): Raft {
   return createRaft(config, restored, 0);
 }
 
-test("entries that the store has applied are known to be committed", () => {
+test("after a restart, the commit index starts at the last entry that the store has applied", () => {
   assert.equal(restarted(false, 1).commit, 1);
 });
 
-test("applied entries are not assumed to be committed after a torn tail was cut from the log", () => {
+test("after a restart with a torn log, the commit index starts at 0 even if the store has applied entries", () => {
   assert.equal(restarted(true, 1).commit, 0);
   assert.equal(restarted(true, 5).commit, 0);
 });
 
-test("a store that is ahead of an undamaged log is a programming error", () => {
+test("createRaft fails an assertion if the store has applied entries beyond the end of an undamaged log", () => {
   assert.throws(() => restarted(false, 5), /the store is not ahead of the log/);
 });

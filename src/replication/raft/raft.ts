@@ -18,9 +18,9 @@ import { raftTimes } from "./raft-times.ts";
 
 export interface RaftConfig {
   readonly id: ReplicaId;
-  /** The replicas to ask while the log does not contain the members. */
+  /** The replicas to contact as long as this replica's log contains no membership entry. */
   readonly knownReplicas: readonly ReplicaId[];
-  /** Counts this replica's starts. */
+  /** A number that increases each time this replica's process starts. */
   readonly incarnation: number;
   readonly random: Random;
   /** The longest duration of a lease in milliseconds; 0 if there are no lease holders. */
@@ -30,15 +30,18 @@ export interface RaftConfig {
 }
 
 /**
- * A write that is not durable yet. Its completion makes the log durable up to `lastIndex`, which falls if entries of
- * the write are replaced.
+ * A disk write that has not completed yet. Its completion makes the log durable up to `lastIndex`, which is lowered if
+ * entries of the write are truncated meanwhile.
  */
 interface PendingWrite {
   readonly ticket: number;
   lastIndex: LogIndex;
 }
 
-/** A message that makes a promise, and the write that must be durable before it is sent. */
+/**
+ * A message (such as a vote or an acknowledgement) that may be sent only after the disk write numbered `ticket` is
+ * durable.
+ */
 interface HeldMessage {
   readonly ticket: number;
   readonly message: Message;
@@ -56,7 +59,9 @@ interface Transfer {
 
 /** A lease as its leader sees it. */
 export interface Lease {
-  /** When the lease has certainly expired. This is later than its holder believes. */
+  /**
+   * When the lease has certainly expired. To allow for clock drift, this is later than the expiry that its holder uses.
+   */
   expiresAt: number;
   acknowledged: LogIndex;
 }
@@ -65,49 +70,62 @@ export interface Lease {
 export interface LeaderState {
   readonly progress: Map<ReplicaId, Progress>;
   /**
-   * Each round of appends has a number. A round that a majority confirmed proves that this replica was the leader
-   * when the round was *sent*.
+   * The number of the current heartbeat round. A round that a majority has answered proves that this replica was the
+   * leader when the round was *sent*.
    */
   round: number;
   roundsSent: { readonly round: number; readonly at: number }[];
   confirmedRound: number;
-  /** When the newest confirmed round was sent. */
+  /** When the newest heartbeat round that a majority has answered was sent. */
   confirmedAt: number;
   /**
-   * After this process was paused, the leader continues until `until` without a confirmed majority. `round`: the
-   * newest confirmed round, if it was sent more than an election timeout before.
+   * A grace period after this process was paused: the leader does not step down for lack of a majority before `until`.
+   * `round` is the newest confirmed heartbeat round, if it was sent more than an election timeout earlier.
    */
   grace: { readonly round: number | undefined; readonly until: number };
   nextHeartbeatAt: number;
-  /** Whether the driver has allowed this leader to quiesce, and when its last quiescence ends or ended. */
+  /**
+   * Whether the leader may suspend its heartbeats when the group becomes idle. The next field is when the latest
+   * suspension ends or ended.
+   */
   mayQuiesce: boolean;
   quiescedUntil: number;
-  /** Reads that wait for the current round, and reads that wait for the next one. */
+  /**
+   * The linearizable reads that wait for a majority to answer the current heartbeat round. Reads that arrive meanwhile
+   * go to `readsWaiting`, for the next round.
+   */
   readsInRound: { readonly ids: number[]; readonly index: LogIndex; readonly round: number } | undefined;
   readsWaiting: number[];
   /** The index of the first entry of this term. */
   readonly termStartIndex: LogIndex;
   transfer: Transfer | undefined;
   nextTransferAt: number;
-  /** The earliest time at which a leader that cannot serve may try another transfer. */
+  /**
+   * The earliest time at which a leader that is unfit to lead (for example because its disk is full) may try another
+   * transfer.
+   */
   nextForcedTransferAt: number;
-  /** Live leases by holder; and when the leases of former leaders have expired (leases.ts). */
+  /**
+   * The live leases, keyed by holder number. The next field is when all leases of former leaders will have expired
+   * (leases.ts).
+   */
   readonly leases: Map<number, Lease>;
   formerLeasesExpireAt: number;
 }
 
-/** The state of a recovering replica. */
+/** The state of a replica that is recovering from a lost log (recovery.ts). */
 export interface Recovery {
   /**
-   * The lowest index of any barrier that was granted, and the newest term in which one was. A single grant is
-   * sufficient proof, regardless of earlier or later ones, because the replica promises nothing meanwhile. The lowest
-   * index must be used, because entries of other leaders beyond it may no longer exist anywhere.
+   * The index up to which this replica must copy the log before it has recovered, and the newest term in which a leader
+   * granted such an index. If several were granted, the lowest index is kept. Any single grant is sufficient, because
+   * the replica neither votes nor counts meanwhile. A higher index might never be reached, because another leader's
+   * entries may no longer exist anywhere.
    */
   barrier: { readonly index: LogIndex; readonly term: Term } | undefined;
   nextRequestAt: number;
   /**
-   * The replica has caught up and is recording that on disk. It must not be counted before that is durable, because
-   * after a restart it would begin to recover again and deny what it had acknowledged.
+   * The replica has caught up, and is recording that on disk. Until that is durable, it must not count towards
+   * majorities: after a restart it would begin to recover again, and disown what it had acknowledged.
    */
   caughtUp: boolean;
 }
@@ -115,15 +133,18 @@ export interface Recovery {
 export interface DiskHealth {
   /** How long writes have been pending without any of them completing. */
   pendingMs: number;
-  /** When a write was last handed to a disk that had none pending. */
+  /** When the disk last went from having no pending writes to having one. */
   busySince: number;
-  /** A disk that hung may hang again. Until this time the replica tells leaders that it should not lead. */
+  /**
+   * Until this time, the replica tells leaders not to transfer leadership to it, because its disk hung recently and may
+   * hang again.
+   */
   suspectUntil: number;
 }
 
 export interface Raft {
   readonly config: RaftConfig;
-  /** The driver's monotonic clock at the current step, in milliseconds. */
+  /** The current time in milliseconds, from the monotonic clock that the caller passed to `step`. */
   now: number;
   /** The time of the last `tick`. */
   tickedAt: number;
@@ -133,31 +154,42 @@ export interface Raft {
   leader: ReplicaId | undefined;
   /** The log, which also contains the members. */
   readonly log: LogView;
-  /** The members as of the end of the last step, to detect changes. */
+  /** The membership at the end of the previous step, kept to detect changes. */
   members: Membership | undefined;
   /** The highest index known to be committed. Never falls. */
   commit: LogIndex;
   /** The highest index that is durable on this replica. */
   durable: LogIndex;
-  /** The highest index that was delivered to the reader: the smaller of `commit` and `durable`, as of the last step. */
+  /**
+   * The highest index that was handed to the state machine: the smaller of `commit` and `durable`, as of the last step.
+   */
   delivered: LogIndex;
 
   /** When this replica last heard from the leader; `undefined` if there is none. */
   leaderContactAt: number | undefined;
-  /** The newest round that this follower confirmed before its entries were durable. */
+  /**
+   * The newest heartbeat round that this follower has answered early, with a `received` message, before the round's
+   * entries were durable.
+   */
   confirmed: { readonly term: Term; readonly round: number };
   electionAt: number;
-  /** Until then this replica does not campaign, because the preferred leader may still be starting. */
+  /**
+   * Until this time, the replica does not campaign, because the preferred leader (the highest id) may still be
+   * starting.
+   */
   yieldsUntil: number;
   ballots: Map<ReplicaId, Ballot>;
-  /** Elections begun since the last known leader. */
+  /** How many elections this replica has started since it last knew a leader. */
   electionAttempts: number;
   /** The leader of the previous term has reported, in this election, that all leases have expired. */
   leasesDrained: boolean;
   leaderState: LeaderState | undefined;
-  /** A torn tail was cut, so entries that this replica had acknowledged may be missing. See `tally`. */
+  /**
+   * True if a torn end of the log was cut off, so entries that this replica had acknowledged may be missing. Its votes
+   * then count for less (see `tally`).
+   */
   doubtful: boolean;
-  /** Set while this replica recovers and is not counted in any majority (recovery.ts). */
+  /** Set while this replica recovers from a lost log, and does not count towards any majority (recovery.ts). */
   recovery: Recovery | undefined;
   /** Whether the state machine is complete, so that entries can be applied to it. */
   stateMachineReady: boolean;
@@ -165,12 +197,15 @@ export interface Raft {
   /** The newest known incarnation of each peer. */
   readonly incarnations: Map<ReplicaId, number>;
 
-  /** Persistence: what the current step changed, pending writes, and the messages that wait for them. */
+  /**
+   * Whether the term or vote has changed in the current step, and must be written. The following fields track pending
+   * disk writes, and the messages that wait for them.
+   */
   hardStateChanged: boolean;
   firstUnwritten: LogIndex;
   lastTicket: number;
   hardStateTicket: number;
-  /** When the current term and vote were handed to the disk. */
+  /** When the write of the current term and vote was started. */
   hardStateAt: number;
   persistedTicket: number;
   readonly pendingWrites: PendingWrite[];
@@ -183,11 +218,17 @@ export interface Raft {
 export interface InitialState {
   readonly hardState: HardState;
   readonly log: LogView;
-  /** The last entry that the store has applied, which was therefore committed. Not used for a log whose torn tail was cut. */
+  /**
+   * The index of the last entry that the store has applied, which was therefore committed. Ignored if `doubtful` is
+   * set.
+   */
   readonly commit: LogIndex;
-  /** A torn tail was cut, now or at an earlier start, and the replica has not caught up since. */
+  /**
+   * True if a torn end of the log was cut off, at this start or an earlier one, and the replica has not caught up
+   * since.
+   */
   readonly doubtful: boolean;
-  /** The disk was lost or damaged: it is unknown what this replica promised before. */
+  /** True if the log was lost or damaged, so the replica's earlier votes and acknowledgements are unknown. */
   readonly recovering: boolean;
   /** Whether the state machine contains everything up to `commit`. */
   readonly stateMachineReady: boolean;
@@ -198,8 +239,8 @@ const firstElectionStepMs = 50;
 export function createRaft(config: RaftConfig, restored: InitialState, now: number): Raft {
   assert(config.incarnation > 0, "incarnations begin at 1; 0 means none");
   assert(restored.hardState.term >= restored.log.lastTerm, "a term is durable before its entries");
-  // The cut tail may have held entries that the store had applied, and older entries that they had replaced
-  // may be back in the log.
+  // After a torn end was cut off, do not trust the store's applied index. The lost part may have held applied entries,
+  // and older, uncommitted entries that they had overwritten may be back in the log.
   const applied = restored.doubtful ? 0 : restored.commit;
   const commit = logIndex(Math.max(applied, restored.log.base.index));
   assert(commit <= restored.log.lastIndex, "the store is not ahead of the log");
@@ -246,7 +287,7 @@ export function createRaft(config: RaftConfig, restored: InitialState, now: numb
   };
 }
 
-/** All other members; if the log does not contain the members, all other known replicas. */
+/** The ids of all other members. If the log contains no membership, the ids of all other known replicas. */
 export function peers({ config, log }: Raft): readonly ReplicaId[] {
   const ids = log.members?.map(({ id }) => id) ?? config.knownReplicas;
   return ids.filter((id) => id !== config.id);
@@ -261,14 +302,16 @@ export function votersAbove(
   return members?.filter((each) => each.role === "voter" && each.id > id && each.id !== without).length ?? 0;
 }
 
-/** Whether this replica may campaign: it is a voter by its own log, committed or not, and is not recovering. */
+/**
+ * Whether this replica may campaign: the newest membership in its log (committed or not) lists it as a voter, and it is
+ * not recovering from a lost log.
+ */
 export function mayCampaign({ config, log, recovery }: Raft): boolean {
   return recovery === undefined && isVoter(log.members, config.id);
 }
 
 /**
- * Whether a proposal would be appended now, given disk space: this replica leads, and has not stopped appending for a
- * transfer.
+ * Whether this replica leads, and has not stopped appending for a leadership transfer. Disk space is not checked here.
  */
 export function mayAppend({ leaderState }: Raft): boolean {
   return (
@@ -277,11 +320,14 @@ export function mayAppend({ leaderState }: Raft): boolean {
   );
 }
 
-/** The time from which a leader counts the silence of its followers. */
+/**
+ * The time since which the leader has not heard from a majority, not counting a period in which it had suspended its
+ * heartbeats.
+ */
 export const silentSince = ({ confirmedAt, quiescedUntil }: LeaderState): number =>
   Math.max(confirmedAt, quiescedUntil);
 
-/** Whether this replica could serve as leader: its state machine is complete, and there is disk space. */
+/** Whether this replica could serve clients as leader: its state machine is complete, and its disk has free space. */
 export function canServe({ stateMachineReady, diskSpace }: Raft): boolean {
   return stateMachineReady && diskSpace === "available";
 }
@@ -300,7 +346,10 @@ export function majorityHasDiskSpace({ diskSpace, leaderState }: Raft): boolean 
   return withSpace >= majority(voters);
 }
 
-/** The largest value that a majority of the voters has reached. `own`: the leader's value. */
+/**
+ * Returns the largest value (such as a log index) that a majority of the voters has reached. `own` is the leader's
+ * value, and `reachedBy` gives each follower's.
+ */
 export function reachedByMajority(
   own: number,
   { progress }: LeaderState,
@@ -312,12 +361,15 @@ export function reachedByMajority(
   return largestOfMajority(reached);
 }
 
-/** The fields that all messages have. */
+/** Builds the header fields of a message to the replica `to`. */
 export function envelope({ config, term }: Raft, to: ReplicaId): Envelope {
   return { from: config.id, to, incarnation: config.incarnation, term };
 }
 
-/** Send a message that makes no promise. Messages that do are sent by persistence.ts. */
+/**
+ * Sends a message immediately. Votes and acknowledgements must wait for the disk, and are sent through persistence.ts
+ * instead.
+ */
 export function send(raft: Raft, message: Message): void {
   raft.effects.push({ kind: "send", message });
 }

@@ -17,9 +17,9 @@ export function read(raft: Raft, id: number): void {
 }
 
 /**
- * Begin a round for the waiting reads, unless one is in progress. No read begins before the leader has committed an
- * entry of its own term: until then, its commit index may be behind what an earlier leader has already served (thesis
- * 6.4).
+ * Starts a heartbeat round to confirm the waiting reads, unless such a round is in progress. Reads wait until the
+ * leader has committed an entry of its own term. Before that, its commit index may be behind what an earlier leader has
+ * already served (thesis 6.4).
  */
 export function startReads(raft: Raft): void {
   const { leaderState } = raft;
@@ -33,7 +33,7 @@ export function startReads(raft: Raft): void {
   confirmRounds(raft);
 }
 
-/** A follower confirmed a round: check which round a majority has now confirmed. */
+/** Finds the newest heartbeat round that a majority has answered, and completes the reads that waited for it. */
 export function confirmRounds(raft: Raft): void {
   const { leaderState } = raft;
   assert(leaderState !== undefined, "only a leader confirms rounds");

@@ -36,8 +36,9 @@ import { envelope, type LeaderState, peers, type Raft, type Recovery, send } fro
 const requestEveryMs = 100;
 
 /**
- * Called at every tick of a recovering replica. It requests a barrier in every term until one is granted. It does not
- * know the leader, so it asks all peers; only the leader answers.
+ * Asks for a recovery barrier: the index up to which this replica must copy the log. Called at every tick of a
+ * recovering replica, which repeats the request until it is granted in the current term. The leader is unknown, so all
+ * peers are asked; only the leader answers.
  */
 export function requestBarrier(raft: Raft, recovery: Recovery): void {
   const { barrier, nextRequestAt } = recovery;
@@ -59,7 +60,10 @@ export function handleRecoverRequest(raft: Raft, message: RecoverRequest): void 
   grantBarrier(raft, raft.leaderState, message.from);
 }
 
-/** A round was confirmed, which may complete the barrier of a recovering follower. */
+/**
+ * Grants the pending requests of recovering followers whose heartbeat round all other voters have now answered. Called
+ * when a follower answers a new round.
+ */
 export function grantBarriers(raft: Raft, leaderState: LeaderState): void {
   for (const [peer, progress] of leaderState.progress) {
     if (progress.barrier !== undefined && progress.readiness === "recovering")
@@ -69,9 +73,9 @@ export function grantBarriers(raft: Raft, leaderState: LeaderState): void {
 
 function grantBarrier(raft: Raft, leaderState: LeaderState, to: ReplicaId): void {
   const { barrier } = progressOf(raft, to);
-  // A replica that is not a voter by this log does not have to confirm the barrier. But it might be a voter
-  // by its own log, and be elected, until a majority holds a membership entry of this term, which cannot be
-  // lost with a torn tail. So wait until that entry is committed.
+  // Wait until the newest membership entry is committed. A replica that this log does not list as a voter need not
+  // confirm the barrier. But it might be a voter by its own log, and could be elected, until a majority holds a
+  // membership entry of this term. (Such an entry cannot be lost with a torn end of the log.)
   if (barrier === undefined || raft.log.membersFrom > raft.commit) return;
   let voters = 1;
   let confirmed = 1;
@@ -80,7 +84,8 @@ function grantBarrier(raft: Raft, leaderState: LeaderState, to: ReplicaId): void
     if (!voter) continue;
     voters++;
     if (peer === to) continue;
-    // This includes followers that were recovering when last heard: they may have recovered since, and may campaign.
+    // Every other voter must have answered the round, even one that was recovering when last heard from: it may have
+    // recovered since, and may campaign.
     if (round < barrier.round) return;
     if (countsTowardMajority(progress)) confirmed++;
   }
@@ -91,7 +96,7 @@ function grantBarrier(raft: Raft, leaderState: LeaderState, to: ReplicaId): void
 
 export function handleRecoverGrant(raft: Raft, message: RecoverGrant): void {
   const { recovery } = raft;
-  // Ignore barriers of older terms, and barriers that an earlier incarnation requested.
+  // Ignore grants from older terms, and grants that answer a request from before this replica's last restart.
   if (
     recovery === undefined ||
     message.term < raft.term ||
@@ -104,8 +109,9 @@ export function handleRecoverGrant(raft: Raft, message: RecoverGrant): void {
 }
 
 /**
- * At the end of a step: check whether the replica has reached its barrier. It votes and is counted again once that is
- * recorded on disk.
+ * Checks whether a recovering replica has copied the log up to the index that the leader granted, and if so emits the
+ * `recovered` effect. Once that is on disk, the replica votes and counts towards majorities again. Called at the end of
+ * each step.
  */
 export function checkRecovered(raft: Raft): void {
   const { recovery, leader } = raft;

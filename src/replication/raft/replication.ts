@@ -28,8 +28,8 @@ function replyTo(raft: Raft, leader: ReplicaId, round: number) {
 }
 
 /**
- * An append from the leader of an older term. The higher term in the reply makes that leader step down. Send it only
- * once that term is durable: a candidate whose disk hangs cannot win, and must not depose a leader.
+ * Rejects an append from the leader of an older term. The higher term in the reply makes that leader step down. So no
+ * reply is sent until that term is durable: a candidate whose disk hangs cannot win, and must not depose a leader.
  */
 export function rejectStaleLeader(raft: Raft, { from, prevIndex, prevTerm }: Append): void {
   if (!isHardStateDurable(raft)) return;
@@ -47,17 +47,17 @@ export function handleAppend(raft: Raft, message: Append): void {
     assert(hintIndex !== undefined, "the leader's log has every entry that is committed here");
     const hintTerm = log.termAt(hintIndex);
     assert(hintTerm !== undefined, "the hint is within the log");
-    // If the logs do not agree at the base of the leader's log, they agree nowhere in it.
+    // The logs do not agree even at the oldest entry that the leader still has, so this follower needs a snapshot.
     if (message.prevIndex <= message.base || hintIndex < message.base)
       raft.effects.push({ kind: "behind", through: message.base });
     send(raft, { ...reply, kind: "rejected", prevIndex: message.prevIndex, hintIndex, hintTerm });
     return;
   }
-  // Without disk space the entries are treated as lost in transit. The reply tells the leader, which sends no
-  // more until there is space.
+  // If the disk is full, drop the entries as if they were lost in transit. The reply reports the full disk, and the
+  // leader sends no more until there is space.
   const entries = raft.diskSpace === "full" ? [] : message.entries;
   for (const entry of entries) {
-    // This entry was committed, and has been compacted since.
+    // Skip an entry that this replica has already committed and compacted.
     if (entry.index <= log.base.index) continue;
     const present = log.termAt(entry.index);
     if (present === entry.term) continue;
@@ -69,16 +69,20 @@ export function handleAppend(raft: Raft, message: Append): void {
   commitTo(raft, message.commit < match ? message.commit : match);
   if (message.caughtUpIncarnation === raft.config.incarnation) clearDoubt(raft);
   if (match > raft.durable && isNewRound(raft, message)) {
-    // Confirm the leader's round before its entries are durable. So a slow disk neither costs the leader its
-    // leadership nor delays reads.
+    // Answer the heartbeat round now, without waiting for its entries to be durable. That way a slow follower disk
+    // neither makes the leader step down nor delays reads.
     sendAfterHardState(raft, { ...reply, kind: "received" });
   }
-  // Sent once the entries up to `match` are durable.
+  // The acknowledgement is sent only when the entries up to `match` are durable, so report whether the log contains the
+  // membership by then.
   const knowsMembers = log.knowsMembersAt(match);
   sendAfterEntries(raft, { ...reply, kind: "accepted", knowsMembers, match }, match);
 }
 
-/** Whether this is the first message of a round. One early confirmation for each round is enough. */
+/**
+ * Whether this is the first append of its heartbeat round, which is then recorded as answered. One early reply per
+ * round is enough.
+ */
 function isNewRound(raft: Raft, { term, round }: Append): boolean {
   if (raft.confirmed.term === term && raft.confirmed.round >= round) return false;
   raft.confirmed = { term, round };
@@ -86,7 +90,8 @@ function isNewRound(raft: Raft, { term, round }: Append): boolean {
 }
 
 /**
- * A leader has confirmed that this replica holds all entries that it may have forgotten: its vote counts fully again.
+ * Clears the `doubtful` flag, once this replica again holds all entries that it may have lost with a torn end of its
+ * log. Its vote then counts fully again.
  */
 export function clearDoubt(raft: Raft): void {
   if (!raft.doubtful) return;
@@ -111,7 +116,7 @@ export function handleAccepted(raft: Raft, message: Accepted): void {
   replicateTo(raft, message.from);
 }
 
-/** Append the members again if the follower does not know them and no entry after `index` would tell it. */
+/** Appends a new membership entry if the follower's log contains none, and no entry after `index` would give it one. */
 function repeatMembershipIfUnknown(raft: Raft, { knowsMembers }: Accepted | Rejected, index: LogIndex): void {
   if (!knowsMembers && index >= raft.log.membersFrom) repeatMembership(raft);
 }
@@ -119,8 +124,8 @@ function repeatMembershipIfUnknown(raft: Raft, { knowsMembers }: Accepted | Reje
 export function handleRejected(raft: Raft, message: Rejected): void {
   const progress = progressOf(raft, message.from);
   recordReply(raft, message);
-  // This reply is older than what the leader knows: the logs agree at `match`, so there is no need to search
-  // before it.
+  // Ignore an outdated rejection. In particular, the logs are known to agree up to `match`, so there is no need to
+  // search before it.
   if (message.prevIndex <= progress.match || message.prevIndex >= progress.next) return;
   const common = raft.log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm);
   // The last common entry was compacted, so the follower needs a snapshot.
@@ -128,14 +133,14 @@ export function handleRejected(raft: Raft, message: Rejected): void {
   else {
     const agreed = logIndex(Math.max(common, progress.match));
     probeFrom(progress, logIndex(agreed + 1));
-    // Do this now. If this leader fails, the follower may have the newest log, and could not campaign without
-    // knowing the members.
+    // Resend the membership without waiting for the follower to accept an append. If this leader fails, the follower
+    // may have the newest log, and could not campaign without knowing the members.
     repeatMembershipIfUnknown(raft, message, agreed);
   }
   replicateTo(raft, message.from);
 }
 
-/** Any reply of this term confirms the round, whatever else it says. */
+/** Records the follower's status from any reply of this term. Even a rejection confirms the heartbeat round. */
 function recordReply(raft: Raft, message: Received | Accepted | Rejected): void {
   const progress = progressOf(raft, message.from);
   recordAnswer(progress, message.round, raft.now);
@@ -149,7 +154,10 @@ function recordReply(raft: Raft, message: Received | Accepted | Rejected): void 
   if (raft.leaderState !== undefined) grantBarriers(raft, raft.leaderState);
 }
 
-/** Returns false if the message is of an older incarnation of its sender and must be dropped. */
+/**
+ * Records the incarnation number in a peer's message. Returns false if a newer one is known already, in which case the
+ * message must be dropped.
+ */
 export function recordIncarnation(raft: Raft, from: Append["from"], incarnation: number): boolean {
   const known = raft.incarnations.get(from) ?? 0;
   if (incarnation < known) return false;

@@ -13,7 +13,7 @@ import { Group, type Link } from "./scenarios/group.test-support.ts";
 const folder = join(import.meta.dirname, "scenarios");
 const update = process.env.UPDATE_SCENARIOS === "1";
 
-/** `1->2`, `1->*` or `*->2`, optionally followed by a message kind. */
+/** Parses a message filter: `1->2`, `1->*` or `*->2`, optionally followed by a message kind. */
 function linkOf(words: readonly string[]): Link {
   const [from = "*", to = "*"] = (words.find((word) => word.includes("->")) ?? "*->*").split("->");
   const number = (word: string) => (word === "*" ? undefined : Number(word));
@@ -50,10 +50,13 @@ class Interpreter {
         return this.group.campaign(first);
       case "tick":
         return this.group.tick(first, numbers.slice(1));
-      /** Time passes without a tick. */
+      /** `wait` advances the clock without ticking any replica. */
       case "wait":
         return this.group.tick(first, [0]);
-      /** Time passes with regular ticks, and messages are delivered. Those from and to `slow` take 50 ms. */
+      /**
+       * `pass` advances time with regular ticks, and delivers messages. Messages from and to the replica given by
+       * `slow=` take 50 ms.
+       */
       case "pass":
         for (let ms = 0; ms < first; ms += 50) {
           this.group.deliverLate(option(words, "slow", 0));
@@ -133,7 +136,10 @@ class Interpreter {
   }
 }
 
-/** The scenario with the actual output of every block. `quiet` blocks print nothing. */
+/**
+ * Runs a scenario, and returns its text with each block's expected output replaced by the actual output. `quiet` blocks
+ * print nothing.
+ */
 function replay(text: string): string {
   const interpreter = new Interpreter();
   const blocks = text.trimEnd().split(/\n{2,}/);
@@ -153,7 +159,7 @@ function replay(text: string): string {
 
 for (const name of readdirSync(folder).filter((each) => each.endsWith(".txt"))) {
   const path = join(folder, name);
-  test(`scenario: ${name.replace(".txt", "").replaceAll("-", " ")}`, () => {
+  test(`a Raft group produces the recorded trace in the scenario: ${name.replace(".txt", "").replaceAll("-", " ")}`, () => {
     const text = readFileSync(path, "utf8");
     const actual = replay(text);
     if (update) writeFileSync(path, actual);

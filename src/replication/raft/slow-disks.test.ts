@@ -1,6 +1,6 @@
 /**
- * Whole groups with slow disks, which complete one write at a time: a leader must be elected, and must keep its
- * leadership.
+ * Simulates whole Raft groups with slow disks, which complete one write at a time. A leader must still be elected, and
+ * must keep its leadership.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -36,7 +36,10 @@ interface Options {
   readonly proposeEveryMs?: number;
 }
 
-/** Calls `look` every millisecond until it returns true or `forMs` have passed. */
+/**
+ * Simulates a Raft group, and calls `look` after every simulated millisecond. Stops when `look` returns true or `forMs`
+ * have passed.
+ */
 function run({ disks, seed, forMs, proposeEveryMs }: Options, look: Look): void {
   const random = seededRandom(seed);
   const members = disks.map((_, i) => replicaId(i + 1));
@@ -124,7 +127,7 @@ for (const meanMs of [
   });
 }
 
-test("leadership does not keep moving if all disks stall again and again for a second or more", () => {
+test("a group goes through at most 15 terms in five minutes, even if all disks repeatedly stall for a second or more", () => {
   const stalls: WriteMs = (random) => (random() < 0.02 ? 1_000 + 1_000 * random() : 10 * random());
   for (let seed = 1; seed <= byDepth(1, 1, 5); seed++) {
     let terms = 0;

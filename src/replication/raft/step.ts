@@ -1,5 +1,5 @@
 /**
- * The entry point of the core: takes one input and returns its effects, in the order in which they must be carried
+ * The entry point of the Raft core: takes one input and returns its effects, in the order in which they must be carried
  * out. It is deterministic: the same state, clock, random numbers and input give the same effects.
  */
 import { assert, present, unreachable } from "../../lib/assert.ts";
@@ -104,11 +104,12 @@ function dispatch(raft: Raft, input: Input): void {
     case "compacted":
       return raft.log.compact(input.base);
     case "restored":
-      // The snapshot may be of a term that this replica has not heard of. A replica's term is never below
-      // that of its log.
+      // Adopt the snapshot's term if it is newer, because a replica's current term must never be below the last term in
+      // its log.
       if (input.base.term > raft.term) becomeFollower(raft, input.base.term, undefined);
       restoreLog(raft, input.base);
-      // A log that was reset does not contain the members.
+      // If the snapshot emptied the log, this replica no longer knows the membership, and so cannot stay a candidate or
+      // leader.
       if (raft.role !== "follower" && !mayCampaign(raft)) becomeFollower(raft, raft.term, undefined);
       return;
     case "recovered":
@@ -128,8 +129,8 @@ function dispatch(raft: Raft, input: Input): void {
 function tick(raft: Raft): void {
   const passedMs = raft.now - raft.tickedAt;
   raft.tickedAt = raft.now;
-  // A longer step of the clock means that this process was paused or busy. Messages that arrived meanwhile
-  // are handled after this tick.
+  // A gap of more than one heartbeat interval between ticks means that this process was paused or busy, so it does not
+  // count as running time. Messages that arrived meanwhile are handled after this tick.
   const ranMs = Math.min(passedMs, raftTimes.heartbeatMs);
   watchDisk(raft, Math.min(ranMs, raft.now - raft.disk.busySince));
   if (raft.leaderState !== undefined) tickLeader(raft, raft.leaderState, ranMs < passedMs);
@@ -138,7 +139,10 @@ function tick(raft: Raft): void {
   else if (raft.now >= raft.electionAt) startPreVote(raft);
 }
 
-/** A replica that may not campaign now still forgets a leader that it no longer hears. */
+/**
+ * Forgets a silent leader after the election timeout. Used instead of starting an election when this replica may not
+ * campaign.
+ */
 function forgetLeader(raft: Raft): void {
   if (raft.now >= raft.electionAt && raft.leader !== undefined) becomeFollower(raft, raft.term, undefined);
 }
@@ -151,15 +155,15 @@ function reportMembership(raft: Raft): void {
 }
 
 /**
- * Called at every tick of a leader: check-quorum (thesis 6.2), heartbeats, transfers, promotions. `isLate`: this
- * process did not run for a while.
+ * A leader's work at every tick: check-quorum (thesis 6.2), heartbeats, leadership transfers, and promoting learners.
+ * `isLate` means that this process was paused or busy before the tick.
  */
 function tickLeader(raft: Raft, leaderState: LeaderState, isLate: boolean): void {
   const alone = voterCount(present(raft.log.members, "a leader knows the members")) === 1;
   const isSilent = raft.now - silentSince(leaderState) >= raftTimes.electionTimeoutMinMs;
-  // After a pause the followers may still follow this leader, so they get one heartbeat interval to answer.
-  // If an election timeout has already passed, this extra time is given only once for each confirmed round. A
-  // short pause before that must not use it up.
+  // After this process was paused, the followers may still follow it, so give them one heartbeat interval to answer
+  // before stepping down. Once an election timeout has passed, this grace period is given only once per confirmed
+  // round. A shorter pause before that must not use it up.
   if (isLate && !(isSilent && leaderState.grace.round === leaderState.confirmedRound))
     leaderState.grace = {
       round: isSilent ? leaderState.confirmedRound : undefined,
@@ -172,7 +176,7 @@ function tickLeader(raft: Raft, leaderState: LeaderState, isLate: boolean): void
   }
   if (raft.now >= leaderState.nextHeartbeatAt) {
     broadcastRound(raft);
-    // A leader without other voters confirms its rounds itself.
+    // A leader that is the only voter gets no replies, so it confirms its heartbeat rounds itself.
     confirmRounds(raft);
   }
   updateTransfer(raft, leaderState);
@@ -189,7 +193,7 @@ function propose(raft: Raft, payload: Uint8Array): void {
   const leaderState = present(raft.leaderState, "a leader's state");
   leaderState.mayQuiesce = false;
   if (leaderState.nextHeartbeatAt === leaderState.quiescedUntil) {
-    // The first entry after a quiescence serves as the heartbeat.
+    // Heartbeats were suspended, so send this entry as part of a new heartbeat round.
     broadcastRound(raft);
     confirmRounds(raft);
   } else replicateToAll(raft);
@@ -220,7 +224,8 @@ function receive(raft: Raft, message: Message): void {
     case "received":
     case "accepted":
     case "rejected":
-      // Ignore replies of replicas that are not members: their term may come from elections that they could not win.
+      // Ignore replies from non-members. Their term may have grown in elections that they could not win, and must not
+      // depose this leader.
       if (raft.leaderState?.progress.has(message.from) === false) return;
       if (message.term > raft.term) return becomeFollower(raft, message.term, undefined);
       if (message.term < raft.term || raft.leaderState === undefined) return;
@@ -247,8 +252,8 @@ function receive(raft: Raft, message: Message): void {
 }
 
 /**
- * In most cases the message was only delayed, and the sender already runs with its newest incarnation and ignores
- * this reply.
+ * Tells a peer that its message carried an outdated incarnation number. Usually the message was just delayed from
+ * before a restart, and the peer then ignores this reply.
  */
 function reportStaleIncarnation(raft: Raft, { kind, from: to }: Message): void {
   if (kind === "stale-incarnation") return;

@@ -9,14 +9,17 @@ import type { Effect } from "./effect.ts";
 import { acknowledge, Replica } from "./one-replica.test-support.ts";
 import { raftTimes } from "./raft-times.ts";
 
-test("thesis 3.6.2: a leader begins its term with an entry that changes nothing: it repeats the members", () => {
+test("thesis 3.6.2: a new leader's first entry is a no-op that repeats the current membership", () => {
   const replica = new Replica({ log: [1] });
   replica.becomeLeader();
   assert.deepEqual(replica.terms, [1, 2]);
   assert.equal(replica.raft.log.slice(logIndex(2), 1)?.[0]?.kind, "membership");
 });
 
-/** Leads until it begins to transfer leadership to `target`, which is always caught up. */
+/**
+ * Makes `replica` the leader, and advances time until it begins to transfer leadership to `target`, which acknowledges
+ * every entry.
+ */
 function untilTransfer(replica: Replica, target: number): void {
   replica.becomeLeader();
   for (let ms = 0; replica.raft.leaderState?.transfer === undefined; ms += 50) {
@@ -27,7 +30,7 @@ function untilTransfer(replica: Replica, target: number): void {
   }
 }
 
-test("thesis 3.10: the prior leader stops accepting requests, and tells a target with all entries to time out", () => {
+test("thesis 3.10: during a transfer, the leader accepts no new entries, and sends TimeoutNow once the target has caught up", () => {
   const replica = new Replica();
   untilTransfer(replica, 3);
   const last = replica.raft.log.lastIndex;
@@ -39,7 +42,7 @@ test("thesis 3.10: the prior leader stops accepting requests, and tells a target
   );
 });
 
-test("thesis 3.10: if the target does not take over within an election timeout, the leader goes on", () => {
+test("thesis 3.10: if the transfer's target does not take over within an election timeout, the leader accepts entries again", () => {
   const replica = new Replica();
   untilTransfer(replica, 3);
   for (let ms = 0; ms < raftTimes.electionTimeoutMinMs; ms += 50) {
@@ -69,7 +72,7 @@ test("thesis 3.10: a leader that is asked to postpone transfers begins none unti
   assert.equal(replica.raft.leaderState?.transfer?.to, 3);
 });
 
-test("thesis 3.10: the target starts an election at once, and voters that hear the leader do not ignore it", () => {
+test("thesis 3.10: TimeoutNow starts an election at once, and voters answer it even though they still hear from the leader", () => {
   const target = new Replica();
   target.receive("append", 2, 1);
   target.receive("timeout-now", 2, 1);
@@ -90,7 +93,7 @@ test("thesis 3.10: a TimeoutNow that is late, or not from the leader, is ignored
   assert.equal(replica.raft.role, "follower");
 });
 
-test("thesis 6.2: a leader steps down if an election timeout passes without a confirmed round", () => {
+test("thesis 6.2: a leader steps down if no majority answers its heartbeats for an election timeout", () => {
   const replica = new Replica();
   replica.becomeLeader();
   acknowledge(replica, 2);
@@ -115,7 +118,7 @@ test("a leader that was paused for an election timeout waits for replies before 
   assert.equal(replica.raft.role, "follower", "nobody answers, however late its ticks are");
 });
 
-test("a leader that was busy twice in a row waits for replies before it steps down", () => {
+test("a leader whose event loop is blocked twice in a row still waits for replies before it steps down", () => {
   const replica = new Replica();
   replica.becomeLeader();
   acknowledge(replica, 2);
@@ -157,7 +160,7 @@ test("thesis 6.4: a read waits until the leader has committed an entry of its te
   assert.deepEqual(readsOf(replica.takeEffects()), [[1, 2]]);
 });
 
-test("thesis 6.4: a read is served at its commit index after a round of heartbeats that began later", () => {
+test("thesis 6.4: a read is confirmed only by a heartbeat round that began after the read was requested", () => {
   const replica = new Replica();
   replica.becomeLeader();
   acknowledge(replica, 2);
@@ -170,7 +173,7 @@ test("thesis 6.4: a read is served at its commit index after a round of heartbea
   assert.deepEqual(readsOf(replica.takeEffects()), [[1, 1]]);
 });
 
-test("thesis 6.4: a deposed leader serves none of its reads", () => {
+test("thesis 6.4: a leader that is deposed refuses all its pending reads", () => {
   const replica = new Replica();
   replica.becomeLeader();
   acknowledge(replica, 2);
@@ -183,7 +186,7 @@ test("thesis 6.4: a deposed leader serves none of its reads", () => {
   assert.deepEqual(refused, [1, 2]);
 });
 
-test("thesis 9.6: a candidate first asks whether it could win the next term, and only then raises its own", () => {
+test("thesis 9.6: a replica raises its term only after a majority has granted its pre-vote", () => {
   const replica = new Replica({ term: 1 });
   replica.tick(1_000);
   assert.deepEqual(
@@ -198,7 +201,7 @@ test("thesis 9.6: a candidate first asks whether it could win the next term, and
   assert.equal(replica.raft.term, 2);
 });
 
-test("thesis 9.6: granting a pre-vote changes nothing, and any number of candidates may get one", () => {
+test("thesis 9.6: granting a pre-vote changes neither term nor vote, so several candidates can get one", () => {
   const replica = new Replica({ term: 1 });
   replica.receive("vote-request", 2, 2, { pre: true });
   replica.receive("vote-request", 3, 2, { pre: true });
@@ -209,7 +212,7 @@ test("thesis 9.6: granting a pre-vote changes nothing, and any number of candida
   assert.equal(replica.raft.votedFor, undefined);
 });
 
-test("thesis 9.6: no pre-vote is granted while the leader is heard", () => {
+test("thesis 9.6: a follower that has recently heard from a leader ignores pre-vote requests", () => {
   const replica = new Replica();
   const leader: ReplicaId = replicaId(2);
   replica.receive("append", leader, 1);

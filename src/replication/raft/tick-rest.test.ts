@@ -11,7 +11,7 @@ function follower(): Replica {
   return replica;
 }
 
-test("a follower skips ticks while it hears from its leader, but not when its election timeout is near", () => {
+test("a follower's timer may sleep after a heartbeat, but never past the election timeout", () => {
   assert.equal(tickRestMs(new Replica().raft), 0);
   const replica = follower();
   assert.equal(tickRestMs(replica.raft), raftTimes.electionTimeoutMinMs);
@@ -20,13 +20,13 @@ test("a follower skips ticks while it hears from its leader, but not when its el
   assert.ok(replica.now < replica.raft.electionAt);
 });
 
-test("a follower stops skipping ticks when its leader's process has ended", () => {
+test("a follower's timer stops sleeping when its leader's process has exited", () => {
   const replica = follower();
   replica.input({ kind: "peer-gone", peer: replicaId(2) });
   assert.equal(tickRestMs(replica.raft), 0);
 });
 
-test("a pending write resumes ticks, and the idle time before it does not count as a disk hang", () => {
+test("a pending write stops the timer from sleeping, and the sleep before it does not count as a hung disk", () => {
   const replica = follower();
   replica.fastDisk = false;
   replica.now += 90;
@@ -36,7 +36,7 @@ test("a pending write resumes ticks, and the idle time before it does not count 
   assert.equal(replica.raft.disk.pendingMs, 10);
 });
 
-test("a leader skips ticks only while everything is committed, and never beyond its next heartbeat", () => {
+test("a leader's timer sleeps only while all entries are committed, and never past the next heartbeat", () => {
   const replica = new Replica();
   replica.becomeLeader();
   assert.equal(tickRestMs(replica.raft), 0);
@@ -48,12 +48,12 @@ test("a leader skips ticks only while everything is committed, and never beyond 
   assert.equal(tickRestMs(replica.raft), 0);
 });
 
-test("a leader that skips ticks steps down in time when its followers fall silent", () => {
+test("a leader whose timer sleeps still steps down on time when its followers stop answering", () => {
   const replica = new Replica();
   replica.becomeLeader();
   acknowledge(replica, 2);
   const dueAt = replica.now + raftTimes.electionTimeoutMinMs;
-  // A timer fires a little late.
+  // Add 1 ms to each sleep, because real timers fire a little late.
   while (replica.raft.role === "leader")
     replica.tick(Math.max(raftTimes.tickMs, tickRestMs(replica.raft) + 1));
   assert.ok(

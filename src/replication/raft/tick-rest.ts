@@ -1,4 +1,7 @@
-/** Computes how long a replica can do without ticks, if no other input comes. Waking up is most of what an idle market costs. */
+/**
+ * Computes how long an idle replica's tick timer may sleep. Needless wake-ups would use most of an idle market's CPU
+ * time.
+ */
 import type { Raft } from "./raft.ts";
 import { silentSince } from "./raft.ts";
 import { raftTimes } from "./raft-times.ts";
@@ -9,13 +12,13 @@ export function tickRestMs(raft: Raft): number {
   const { electionTimeoutMinMs } = raftTimes;
   if (raft.lastTicket !== raft.persistedTicket || raft.recovery !== undefined) return 0;
   if (leaderState === undefined) {
-    // The replica cannot sleep until `electionAt`: the next heartbeat randomises that time again, and may make it
-    // earlier.
+    // Sleep only for the minimum election timeout, not until `electionAt`: the next heartbeat randomises `electionAt`
+    // again, and may make it earlier.
     return leaderContactAt === undefined ? 0 : Math.max(0, leaderContactAt + electionTimeoutMinMs - now);
   }
   if (raft.commit < raft.log.lastIndex || leaderState.transfer !== undefined) return 0;
-  // step.ts treats a sleep of a whole heartbeat interval as a process pause, and then gives followers a grace period.
-  // So a leader stops sleeping early enough for that period to end before check-quorum is due.
+  // step.ts mistakes a sleep of a whole heartbeat interval for a process pause, and then gives the followers extra time
+  // to answer. So a leader whose followers are silent stops sleeping early enough to still step down on time.
   if (now - silentSince(leaderState) >= electionTimeoutMinMs / 2) return 0;
   return Math.max(0, leaderState.nextHeartbeatAt - now);
 }

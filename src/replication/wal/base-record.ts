@@ -1,9 +1,9 @@
 /**
- * The base record says where the log begins, that is, which entries are no longer in it.
+ * The base record (`base.json`) says where the write-ahead log begins, that is, which entries are no longer in it.
  *
- * Compaction and resets take effect by replacing this record as a whole. So a start finds the log either as
- * it was before or as it is afterwards, whatever else was in progress. Older segments are then obsolete, and
- * whoever finds one removes it.
+ * A compaction or a reset takes effect by atomically replacing this file. So after a crash, the log is either entirely
+ * in its old state or entirely in its new one. Older segments are then obsolete, and are deleted right away or at the
+ * next start.
  */
 import { logIndex, replicaId, term } from "../../lib/units.ts";
 import { type LogBase, zeroBase } from "../raft/log-view.ts";
@@ -16,19 +16,22 @@ export const baseFileName = "base.json";
 
 /** The log continues after the entry with this index and term. */
 export interface BaseRecord extends LogBase {
-  /** The first segment of the log. */
+  /** The number of the log's first segment file. */
   readonly segment: number;
   /**
-   * The sequence number of the first group whose entries belong to the log. Earlier groups in the segment are
-   * from before a reset, and only their term and vote are used. All of them were durable when the record was
-   * written.
+   * The sequence number of the first group (batch of records) whose entries belong to the log. Earlier groups in the
+   * segment date from before a reset, and only their term and vote are used. All of them were durable when this record
+   * was written.
    */
   readonly sequence: number;
-  /** The members as of the base entry; `undefined` if unknown. */
+  /** The Raft membership at the last removed entry, or `undefined` if it is unknown. */
   readonly members: Membership | undefined;
 }
 
-/** Where a reset log continues. Without `members`, the replica learns them from its leader. */
+/**
+ * The entry after which a log continues when it is reset. Without `members`, the replica learns the membership from its
+ * leader.
+ */
 export type ResetBase = LogBase & Partial<Pick<BaseRecord, "members">>;
 
 /** The base of a log from which nothing was ever removed. */

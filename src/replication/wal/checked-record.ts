@@ -1,6 +1,6 @@
 /**
- * Small records, each in a file of its own: one line of JSON, and one line with its checksum. A record is
- * replaced as a whole: written under a temporary name, synced, renamed, and the directory synced.
+ * Small checksummed metadata files, called records: one line of JSON, and one line with its checksum. A record is
+ * replaced atomically: it is written under a temporary name, synced and renamed, and then the directory is synced.
  */
 import { crc32 } from "node:zlib";
 import { WalDamaged } from "./damage.ts";

@@ -24,7 +24,7 @@ import { segmentName } from "./segment-format.ts";
 import { listSegments } from "./segments.ts";
 import { WriteAheadLog } from "./write-ahead-log.ts";
 
-test("whole segments are removed, oldest first, and the remaining log reads as before", async () => {
+test("compaction deletes the oldest whole segments, and the remaining entries can still be read", async () => {
   const { files, model } = await fixture(1);
   const { wal } = await open(files, dir, segmentBytes);
   const before = await listSegments(new LogDirectory(dir, files));
@@ -46,7 +46,7 @@ test("whole segments are removed, oldest first, and the remaining log reads as b
   await again.wal.close();
 });
 
-test("a compaction keeps the requested number of bytes, and at most one segment more", async () => {
+test("compaction keeps at least keptBytes of old entries, and not much more than that", async () => {
   for (const keptBytes of [0, 1_000, 5_000, 9_000, 1_000_000]) {
     const { files, model } = await fixture(1, 100);
     const { wal } = await WriteAheadLog.open(new LogDirectory(dir, files), identity, {
@@ -58,7 +58,7 @@ test("a compaction keeps the requested number of bytes, and at most one segment 
     const through = model.lastIndex - 12;
     const base = (await compact(wal, model, through))?.index ?? 0;
     const kept = model.behind(base).filter(({ index }) => index <= through).length * 92;
-    // The groups have headers, and some of their entries were replaced.
+    // The bounds are loose, because segments also contain group headers and overwritten entries.
     assert.ok(base === 0 || kept * 1.7 >= keptBytes, `${kept} of ${keptBytes}`);
     assert.ok(kept <= keptBytes + 2 * segmentBytes || base === 0, `${kept} of ${keptBytes}`);
     assert.equal(base === 0, keptBytes === 1_000_000);
@@ -79,7 +79,7 @@ test("a compaction does nothing while another compaction or a reset is in progre
   await wal.close();
 });
 
-test("entries that are read during a compaction are complete or refused", async () => {
+test("a read that races with a compaction returns either correct entries or undefined", async () => {
   for (let turns = 0; turns < 40; turns += byDepth(5, 1)) {
     const { files, model } = await fixture(1, 20);
     const { wal } = await open(files, dir, segmentBytes);
@@ -93,7 +93,7 @@ test("entries that are read during a compaction are complete or refused", async 
   }
 });
 
-test("compaction does not start the log at a segment if a later segment replaces earlier entries", async () => {
+test("compaction keeps the log correct when entries in an old segment were overwritten by a later segment", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
   const { wal } = await open(files, dir, segmentBytes);
@@ -113,7 +113,7 @@ test("compaction does not start the log at a segment if a later segment replaces
   await again.wal.close();
 });
 
-test("after a compaction, cutting a torn tail removes entries but never the term or the vote", async () => {
+test("after a compaction, a torn last write loses entries but never the term or the vote", async () => {
   let singles = 0;
   for (let groups = 8; groups < 24; groups++) {
     const { files, model } = await fixture(1, groups);
@@ -126,7 +126,7 @@ test("after a compaction, cutting a torn tail removes entries but never the term
       model.apply({ entries });
       rolled = wal.stats.segments > segments;
     }
-    // The newest segment contains one group.
+    // The newest segment now contains a single write (group).
     const base = await compact(wal, model, model.lastIndex);
     assert.ok(base !== undefined);
     await wal.close();
@@ -148,7 +148,7 @@ test("after a compaction, cutting a torn tail removes entries but never the term
 });
 
 longTest(
-  "a flipped bit in a remaining segment or in the base record is still detected as damage",
+  "after a compaction, a flipped bit in a remaining segment or in base.json is detected as damage",
   async () => {
     const { files, model } = await fixture(1, 60);
     const { wal } = await open(files, dir, segmentBytes);
@@ -159,7 +159,7 @@ longTest(
       .filter((path) => path.endsWith(".wal") || path.endsWith("base.json"))
       .sort();
     let flips = 0;
-    // The last segment in use ends with a group that may be torn.
+    // Skip the last segment in use: a flipped bit in its last write would count as a torn tail, not as damage.
     const whole = paths.filter((path) => image.get(path)?.some((byte) => byte !== 0)).slice(0, -1);
     for (const path of whole) {
       const end = image.get(path)?.findLastIndex((byte) => byte !== 0) ?? 0;
@@ -179,7 +179,7 @@ longTest(
   },
 );
 
-test("a compaction reports damage that it finds, and does not change the log", async () => {
+test("a compaction that finds a corrupt segment throws WalDamaged and removes nothing", async () => {
   const { files, model } = await fixture(1);
   const { wal } = await open(files, dir, segmentBytes);
   const before = await listSegments(new LogDirectory(dir, files));
@@ -192,7 +192,7 @@ test("a compaction reports damage that it finds, and does not change the log", a
   await wal.close();
 });
 
-test("a crash at any file operation of a compaction leaves the log either as before or as after it", async () => {
+test("after a crash at any file operation of a compaction, the log is either fully compacted or unchanged", async () => {
   let deaths = 0;
   let compacted = 0;
   for (let seed = 1; seed <= 2; seed++) {

@@ -1,11 +1,11 @@
 /**
- * Moves the beginning of the log: compaction removes old segments, a reset removes all entries. One runs at a
- * time. Compaction does not delay writes.
+ * Removes entries from the start of the write-ahead log. A compaction removes old segments, and a reset removes all
+ * entries. Only one of these tasks runs at a time. Compaction does not delay writes.
  *
- * Both take the same steps in the same order. First the base record is replaced durably, and the new log is
- * in force. Then the index drops the removed entries, so that no new read looks for them. Then the segments
- * are deleted, oldest first, and the directory is synced. If a crash interrupts the last two steps, the next
- * start completes them.
+ * Both take the same steps in the same order. First `base.json` is replaced durably, which makes the change take
+ * effect. Then the in-memory index drops the removed entries, so that no new read looks for them. Then the segments are
+ * deleted, oldest first, and the directory is synced. If a crash interrupts the last two steps, the next start
+ * completes them.
  */
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import type { LogBase } from "../raft/log-view.ts";
@@ -18,7 +18,7 @@ import { segmentName } from "./segment-format.ts";
 import { chooseFirstSegment } from "./segment-list.ts";
 import { listSegments } from "./segments.ts";
 
-/** Delete all segments before `first`. They are durably gone when it resolves. */
+/** Deletes all segment files with a number below `first`. Resolves when the deletion is durable. */
 export async function removeSegmentsBelow(directory: LogDirectory, first: number): Promise<void> {
   const gone = (await listSegments(directory)).filter((number) => number < first);
   if (gone.length === 0) return;
@@ -31,7 +31,7 @@ export class Compactor {
   readonly #log: LogState;
   readonly #space: DiskSpaceWaiter;
   readonly #keptBytes: number;
-  /** The number of tasks that are running or waiting. */
+  /** The number of compactions and resets that are running or queued. */
   #tasks = 0;
   #last: Promise<unknown> = Promise.resolve();
 
@@ -44,9 +44,9 @@ export class Compactor {
   }
 
   /**
-   * Remove entries up to `through`, in whole segments. Returns the last entry that was removed. `undefined`
-   * if none was: also if another compaction or a reset is in progress, or if the disk is too full for the
-   * base record.
+   * Removes whole segments that hold only entries up to `through`, and returns the last removed entry. Returns
+   * `undefined` if nothing was removed. That is also the case while another compaction or a reset is in progress, or if
+   * the disk is too full to write `base.json`.
    */
   async compact(through: LogIndex): Promise<LogBase | undefined> {
     if (this.#tasks > 0) return undefined;
@@ -54,9 +54,9 @@ export class Compactor {
   }
 
   /**
-   * Make the log empty; it continues after `base`. Groups before `sequence` no longer count; the last two of
-   * them are durable and hold the newest term and vote. Waits while the disk is full. Returns false if the
-   * log is closed before that.
+   * Empties the log, so that it continues after `base`. The entries in groups (writes) numbered below `sequence` are
+   * discarded. The last two of those groups must be durable, and hold the newest term and vote. Waits while the disk is
+   * full, and returns false if the log is closed meanwhile.
    */
   reset(base: ResetBase, sequence: number): Promise<boolean> {
     return this.#exclusively(async () => {
@@ -72,7 +72,7 @@ export class Compactor {
     });
   }
 
-  /** Resolves when no task is running. */
+  /** Resolves when no compaction or reset is running. */
   async close(): Promise<void> {
     await this.#last;
   }
@@ -92,8 +92,8 @@ export class Compactor {
     try {
       await writeBase(this.#directory, record);
     } catch (error) {
-      // Either the old or the new base record is in force. Both are correct as long as no segment was
-      // deleted.
+      // It is unknown whether `base.json` was replaced. Both versions are correct, because no segment has been deleted
+      // yet.
       if (isDiskFull(error)) return undefined;
       throw error;
     }

@@ -1,6 +1,6 @@
 /**
- * Crashes of the write-ahead log: acknowledged writes survive, and the surviving log is one that was actually
- * written.
+ * Crash tests of the write-ahead log: acknowledged writes must survive, and the surviving log must be a state that the
+ * writes really produced.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -29,21 +29,20 @@ function randomWrite(random: Random, model: LogModel): WalWrite {
 }
 
 /**
- * The possible contents of the log after a crash: all writes up to the last acknowledged one, or any number
- * of later ones. Of the last write, perhaps only the hard state survives, which is written before the
- * entries.
+ * Tracks the states that the log may be in after a crash. Each contains all acknowledged writes, plus any prefix of the
+ * later ones. Of the last write, only the term and vote may have survived, because they are written before the entries.
  */
 class Histories {
   #models: LogModel[] = [new LogModel()];
   #acknowledged = 0;
-  /** The indexes of models that are complete, unacknowledged writes, in order. */
+  /** For each unacknowledged write, in order: the position in `#models` of the state after that write. */
   #pending: number[] = [];
 
   get newest(): LogModel {
     return this.#models.at(-1) as LogModel;
   }
 
-  /** Returns a function to call when the write is acknowledged. */
+  /** Records a write, and returns a function to call when the log acknowledges it. */
   write(write: WalWrite): () => void {
     if (write.hardState !== undefined) this.#half(write.hardState);
     const model = Object.assign(new LogModel(), this.newest);
@@ -78,7 +77,10 @@ class Histories {
     return this.#pending.length;
   }
 
-  /** Check what survived, and continue from there. It was reported, so a later crash must not lose it. */
+  /**
+   * Asserts that the recovered log is one of the possible states, and makes that the only state. A later crash must not
+   * lose anything that this recovery has reported.
+   */
   async survived(wal: WriteAheadLog, recovered: RecoveredLog): Promise<void> {
     const possible = this.#models.slice(this.#acknowledged);
     for (const model of possible) {
@@ -90,8 +92,8 @@ class Histories {
       try {
         await check(wal, recovered, model);
       } catch {
-        // Another possible model may look the same up to here. If none matches completely, the test fails
-        // below.
+        // Several possible states can have the same last index, term and vote, so try the next. If none matches
+        // completely, the test fails below.
         continue;
       }
       this.#models = [model];
@@ -121,8 +123,8 @@ let compactions = 0;
 let resets = 0;
 
 /**
- * One run of a log: open it, check it, write at random, die at a random call. Returns whether a tail was
- * cut.
+ * Simulates one process lifetime: opens the log, checks it, and writes at random until a crash at a random file
+ * operation. Returns whether a torn tail was cut at startup.
  */
 async function live(files: CrashFiles, random: Random, histories: Histories): Promise<boolean> {
   const died = files.dieAfter(integerBetween(random, 5, random() < 0.5 ? 250 : 800));
@@ -155,7 +157,7 @@ async function live(files: CrashFiles, random: Random, histories: Histories): Pr
     }
     return recovered.cut !== undefined;
   })();
-  // Calls of a dead process are never answered, so wait for the death instead.
+  // After the simulated crash, file operations never resolve, so `running` may never settle. Wait for the crash too.
   const ended = died.then(() => {
     dead = true;
     return false;
@@ -179,13 +181,10 @@ async function torture(seed: number, power: (random: Random) => boolean): Promis
 
 for (const [what, power] of [
   ["power failures that lose any unsynced sectors", () => true],
-  ["processes that die between any two calls", () => false],
-  [
-    "both in turns, so that nothing reported after the one is lost in the other",
-    (random: Random) => random() < 0.5,
-  ],
+  ["process crashes between any two file operations", () => false],
+  ["a random mix of power failures and process crashes", (random: Random) => random() < 0.5],
 ] as const) {
-  test(`all acknowledged writes survive as one consistent history: ${what}`, async () => {
+  test(`the write-ahead log keeps all acknowledged writes, in order, through ${what}`, async () => {
     compactions = 0;
     resets = 0;
     for (let seed = 1; seed <= byDepth(3, 15); seed++) {
@@ -208,12 +207,12 @@ test("entries recovered at startup survive a power failure, even if the previous
     const files = new CrashFiles(seededRandom(seed));
     await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
     const { wal } = await open(files, dir, segmentBytes);
-    // In some cases the last group is the first of its segment.
+    // Vary the number of earlier writes, so that the last write sometimes starts a new segment.
     const count = seed % 12;
     for (let i = 1; i <= count; i++) {
       await new Promise<void>((resolve) => wal.write({ entries: [entry(i, 1, 500)] }, resolve));
     }
-    // The pwrite is done. The sync is not, or its result is lost.
+    // Crash at the next fdatasync, so that the data is written but may not be durable.
     const synced = files.dieAfter(Number.POSITIVE_INFINITY);
     files.fault = (operation) => {
       if (operation === "fdatasync") files.die();

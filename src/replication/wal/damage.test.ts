@@ -1,4 +1,7 @@
-/** Torn tails are cut and reported. Any other damage is refused, and nothing is changed. */
+/**
+ * Tests how the write-ahead log handles corruption at startup. A torn last write is cut off and reported. With any
+ * other damage, the log refuses to open and changes no file. A *group* is the data of one write.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -16,14 +19,14 @@ const segmentBytes = 2_048;
 interface Fixture {
   readonly files: CrashFiles;
   readonly image: Map<string, Uint8Array>;
-  /** The log without its last group, and with it. */
+  /** The expected contents of the log without its last write (`before`), and with it (`whole`). */
   readonly before: LogModel;
   readonly whole: LogModel;
-  /** The segment and the offset of the last group. */
+  /** The segment file and the byte range of the last write. */
   readonly last: { readonly path: string; readonly name: string; readonly from: number; readonly to: number };
 }
 
-/** A log of `groups` groups of about 300 bytes, each with several entries. */
+/** Creates a log with `groups` writes of about 300 bytes, each with three entries. */
 async function fixture(groups: number): Promise<Fixture> {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
@@ -50,8 +53,8 @@ async function fixture(groups: number): Promise<Fixture> {
 }
 
 /**
- * Expects that the log opens without its last group, reports the cut now and at later starts, and can be
- * used.
+ * Asserts that the log opens without its last write, reports the torn tail at this and later starts until `clearCut`,
+ * and accepts new writes.
  */
 async function expectCut(given: Fixture, from: number): Promise<void> {
   const { files, before, last } = given;
@@ -89,7 +92,7 @@ function zero(files: CrashFiles, path: string, from: number, to: number): void {
   files.bytes(path).fill(0, from, to);
 }
 
-test("cutting a torn tail removes entries, but never the term or the vote, which are written twice", async () => {
+test("a torn last write never loses the term or the vote, because they are written twice", async () => {
   const given = await fixture(4);
   const { files, whole } = given;
   const { wal } = await open(files, dir, segmentBytes);
@@ -105,7 +108,7 @@ test("cutting a torn tail removes entries, but never the term or the vote, which
   await opened.wal.close();
 });
 
-test("a log that fills its segment exactly is not mistaken for a torn tail", async () => {
+test("an intact log is not mistaken for one with a torn tail", async () => {
   const { files, whole } = await fixture(4);
   const { wal, recovered } = await open(files, dir, segmentBytes);
   await check(wal, recovered, whole);
@@ -113,7 +116,7 @@ test("a log that fills its segment exactly is not mistaken for a torn tail", asy
   await wal.close();
 });
 
-test("a tail that was torn off 1 to 40 bytes before its end, or within its header, is cut and reported", async () => {
+test("a last write that lacks its final 1 to 40 bytes, or ends within its header, is cut off and reported as torn", async () => {
   const given = await fixture(4);
   const { files, image, last } = given;
   const places = [
@@ -137,7 +140,7 @@ test("a tail that was torn off 1 to 40 bytes before its end, or within its heade
   assert.ok(cuts > 70, `${cuts} of the places were torn`);
 });
 
-test("a last group with any sector missing is cut, even if it is the first of its segment", async () => {
+test("a last write with any one sector missing is cut off, even if it is the first write of its segment", async () => {
   for (const groups of [4, 5, 6, 7]) {
     const given = await fixture(groups);
     const { files, image, last } = given;
@@ -157,7 +160,7 @@ test("a last group with any sector missing is cut, even if it is the first of it
   }
 });
 
-test("a last group that never reached the disk is not reported as a torn tail", async () => {
+test("a last write of which no byte reached the disk is not reported as a torn tail", async () => {
   const { files, before, last } = await fixture(4);
   zero(files, last.path, last.from, last.to);
   const { wal, recovered } = await open(files, dir, segmentBytes);
@@ -166,7 +169,7 @@ test("a last group that never reached the disk is not reported as a torn tail", 
   await wal.close();
 });
 
-test("a flipped bit in the last group is treated as a torn tail", async () => {
+test("a flipped bit in the log's last write is treated as a torn tail", async () => {
   const given = await fixture(4);
   const { files, image, last } = given;
   for (let at = last.from; at < last.to; at += 5) {
@@ -177,7 +180,7 @@ test("a flipped bit in the last group is treated as a torn tail", async () => {
   }
 });
 
-test("a flipped bit anywhere before the last group is reported as damage, and nothing is changed", async () => {
+test("a flipped bit anywhere before the log's last write is reported as damage, and no file is changed", async () => {
   const { files, image, last } = await fixture(13);
   const segments = [...image.keys()].filter((path) => path.endsWith(".wal")).sort();
   assert.ok(segments.length >= 3);
@@ -198,7 +201,7 @@ test("a flipped bit anywhere before the last group is reported as damage, and no
   assert.ok(flips > 300, `${flips} bits were flipped`);
 });
 
-test("a segment that is missing, empty, truncated or of another log is reported as damage", async () => {
+test("a segment file that is missing, zeroed, truncated or replaced by another one is reported as damage", async () => {
   const { files, image } = await fixture(16);
   const [first = "", second = "", third = ""] = [...image.keys()]
     .filter((path) => path.endsWith(".wal"))
@@ -221,14 +224,14 @@ test("a segment that is missing, empty, truncated or of another log is reported 
   await expectDamage(files, "all segments are missing");
 });
 
-test("an invalid format record is reported as damage", async () => {
+test("a corrupt format.json is reported as damage", async () => {
   const { files } = await fixture(2);
   const bytes = files.bytes(join(dir, "format.json"));
   bytes[12] = (bytes[12] ?? 0) ^ 1;
   await expectDamage(files, "format.json");
 });
 
-test("reading entries that were damaged since the start fails", async () => {
+test("reading entries that were corrupted after the log was opened throws WalDamaged", async () => {
   const { files, image } = await fixture(8);
   const { wal } = await open(files, dir, segmentBytes);
   const [first = ""] = [...image.keys()].filter((path) => path.endsWith(".wal")).sort();
@@ -238,7 +241,7 @@ test("reading entries that were damaged since the start fails", async () => {
   await wal.close();
 });
 
-test("payloads that imitate group headers do not make a torn tail look like damage", async () => {
+test("a torn last write is not mistaken for damage if its payload looks like a later write's header", async () => {
   const donor = await fixture(4);
   const group = donor.files.bytes(donor.last.path).slice(donor.last.from, donor.last.to);
   const files = new CrashFiles(seededRandom(1));
@@ -257,7 +260,7 @@ test("payloads that imitate group headers do not make a torn tail look like dama
   await again.close();
 });
 
-/** A log whose last group is the first of its segment, and the position of the group before it. */
+/** Creates a log whose last write is the first of a new segment. Also returns the location of the write before it. */
 async function justRolled(): Promise<{ readonly given: Fixture; readonly previous: Fixture["last"] }> {
   let previous = (await fixture(1)).last;
   for (let groups = 2; ; groups++) {
@@ -267,14 +270,14 @@ async function justRolled(): Promise<{ readonly given: Fixture; readonly previou
   }
 }
 
-test("a group that is missing at the end of a segment is damage if the next segment continues the log", async () => {
+test("a missing write at the end of a segment is reported as damage if the next segment continues the log", async () => {
   const { given, previous } = await justRolled();
   zero(given.files, previous.path, previous.from, previous.to);
   const damage = await expectDamage(given.files, "zeros where a group was");
   assert.deepEqual([damage.segment, damage.offset], [previous.name, previous.from]);
 });
 
-test("an invalid end of a segment is damage if the next segment was ever written to", async () => {
+test("a torn write at the end of a segment is reported as damage if the next segment contains any data", async () => {
   const { given, previous } = await justRolled();
   zero(given.files, given.last.path, 0, segmentBytes);
   given.files.bytes(given.last.path)[1_000] = 1;

@@ -1,6 +1,6 @@
 /**
- * On a full disk, entries are refused in time, terms and votes can still be written, nothing is fatal, and
- * the log continues once there is space.
+ * Tests the write-ahead log on a full disk: it refuses entries before space runs out, can still write terms and votes,
+ * reports no fatal error, and continues once there is space.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -20,7 +20,10 @@ const dir = "/wal";
 const segmentBytes = 64 * 1024;
 const kib = 1024;
 
-/** A log that reports changes of `hasRoom`, and retries only when the test tells it to. */
+/**
+ * Opens a log, and records its `onRoom` calls in `told`. After a full disk, it retries only when the test calls
+ * `again`.
+ */
 async function openHeard(files: CrashFiles, more: Partial<WalOptions> = {}) {
   const told: boolean[] = [];
   let waiting: (() => void) | undefined;
@@ -70,7 +73,7 @@ async function formatted(): Promise<CrashFiles> {
 const append = (model: LogModel, bytes: number) => ({ from: model.lastIndex + 1, count: 1, term: 3, bytes });
 
 for (const tellsFree of [true, false]) {
-  test(`a full disk refuses entries until space is freed, but still stores hundreds of votes${tellsFree ? "" : ", even if free space is not reported"}`, async () => {
+  test(`on a full disk, the log refuses entries until space is freed, but still stores hundreds of votes${tellsFree ? "" : ", even if free space is not reported"}`, async () => {
     const files = await formatted();
     files.reportsFreeBytes = tellsFree;
     files.capacity = files.usedBytes + 40 * kib;
@@ -104,7 +107,7 @@ for (const tellsFree of [true, false]) {
   });
 }
 
-test("on a full disk a large segment accepts entries until only its reserve and one entry of the largest size would fit", async () => {
+test("on a full disk, the log keeps accepting entries until its current segment has only the reserve and one maximum-size entry left", async () => {
   const files = new CrashFiles(seededRandom(1));
   const large = 64 * kib * kib;
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: large });
@@ -125,7 +128,7 @@ test("on a full disk a large segment accepts entries until only its reserve and 
   await wal.close();
 });
 
-test("writes without disk space wait, unacknowledged and in order, until there is space", async () => {
+test("on a full disk, writes stay unacknowledged, and complete in order once space is freed", async () => {
   const files = await formatted();
   files.capacity = files.usedBytes + 40 * kib;
   const { wal, again, waits } = await openHeard(files);
@@ -155,7 +158,7 @@ test("writes without disk space wait, unacknowledged and in order, until there i
   await reopened.wal.close();
 });
 
-test("a write larger than a segment also waits for disk space, unless the log is closed", async () => {
+test("on a full disk, a write larger than a segment waits, and is dropped when the log is closed", async () => {
   const files = await formatted();
   files.capacity = files.usedBytes + 1_100 * kib;
   const { wal, waits } = await openHeard(files);
@@ -173,7 +176,7 @@ test("a write larger than a segment also waits for disk space, unless the log is
   await reopened.wal.close();
 });
 
-test("a compaction frees disk space, and the log continues at once", async () => {
+test("a log on a full disk accepts entries again as soon as a compaction has freed space", async () => {
   const files = await formatted();
   const model = new LogModel();
   const first = await openHeard(files);
@@ -189,7 +192,7 @@ test("a compaction frees disk space, and the log continues at once", async () =>
   await wal.close();
 });
 
-test("a compaction without disk space for its record does nothing, and a reset waits", async () => {
+test("if the disk is too full to write base.json, a compaction does nothing, and a log reset waits for space", async () => {
   const files = await formatted();
   const model = new LogModel();
   const { wal, again, waits } = await openHeard(files);
@@ -217,11 +220,11 @@ test("a compaction without disk space for its record does nothing, and a reset w
 });
 
 for (const code of ["ENOSPC", "EDQUOT"]) {
-  test(`preparing a segment is retried after ${code} at any file operation`, async () => {
+  test(`preallocating the next segment is retried if any of its file operations fails with ${code}`, async () => {
     const files = await formatted();
     const model = new LogModel();
     const first = await open(files, dir, segmentBytes);
-    // The next segment will be prepared when the log is next opened.
+    // Fill the segment far enough that the next one is preallocated as soon as the log is opened again.
     await write(first.wal, model, append(model, 9_000));
     await first.wal.close();
     const image = files.image();
@@ -238,7 +241,7 @@ for (const code of ["ENOSPC", "EDQUOT"]) {
         return Object.assign(diskFullError("injected"), { code });
       };
       const extended = Object.assign(new LogModel(), model);
-      // Nothing else is written meanwhile, so every call belongs to the preparation.
+      // Nothing else is being written, so every file operation belongs to preallocating the next segment.
       await quiet(() => made);
       if (failed) {
         await until(next.waits);
@@ -257,7 +260,7 @@ for (const code of ["ENOSPC", "EDQUOT"]) {
   });
 }
 
-test("ENOSPC when writing the log itself is fatal, because its blocks were allocated", async () => {
+test("ENOSPC while writing into an already allocated segment is a fatal error", async () => {
   const files = await formatted();
   const heard = Promise.withResolvers<string>();
   const { wal } = await openHeard(files, { onFatal: (error) => heard.resolve(error.code) });

@@ -1,7 +1,7 @@
 /** Detects a full disk, and waits for free space. */
 import { systemCode } from "../../lib/failure.ts";
 
-/** Calls `again` once, after a while. Returns a function that cancels it. */
+/** Schedules one later call of `again`. Returns a function that cancels the call. */
 export type RetryTimer = (again: () => void) => () => void;
 
 const retryMs = 1_000;
@@ -11,10 +11,7 @@ const retryInOneSecond: RetryTimer = (again) => {
   return () => clearTimeout(timer);
 };
 
-/**
- * Whether the error means that the disk or the user's quota is full. Waiting does not help against other
- * errors.
- */
+/** Whether the error means that the disk or the user's quota is full. Only such errors are worth retrying. */
 export function isDiskFull(error: unknown): boolean {
   const code = systemCode(error);
   return code === "ENOSPC" || code === "EDQUOT";
@@ -35,8 +32,8 @@ export class DiskSpaceWaiter {
   }
 
   /**
-   * Calls `act`, and again while it fails because the disk is full. Returns false if the waiter was closed before
-   * it succeeded. `onFull` is called after each such failure, before the wait.
+   * Calls `act`, and retries it for as long as it fails because the disk is full. `onFull` is called after each such
+   * failure, before the wait. Returns true on success, or false if `close` was called first.
    */
   async retry(act: () => Promise<void>, onFull?: () => Promise<void> | void): Promise<boolean> {
     for (;;) {
@@ -58,7 +55,7 @@ export class DiskSpaceWaiter {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Space was freed: wake everyone who waits. */
+  /** Makes all waiting operations retry immediately. Call this after freeing disk space. */
   retryNow(): void {
     this.#wake(true);
   }

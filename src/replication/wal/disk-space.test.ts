@@ -7,7 +7,7 @@ const soon = (again: () => void): (() => void) => {
   return () => clearImmediate(timer);
 };
 
-test("an operation is repeated until the disk has space", async () => {
+test("DiskSpaceWaiter retries an operation that fails with a full disk until it succeeds", async () => {
   let tries = 0;
   let waits = 0;
   const act = async (): Promise<void> => {
@@ -17,12 +17,12 @@ test("an operation is repeated until the disk has space", async () => {
   assert.deepEqual([tries, waits], [3, 2]);
 });
 
-test("an error other than a full disk is not retried", async () => {
+test("DiskSpaceWaiter does not retry an error other than a full disk", async () => {
   const broken = (): Promise<void> => Promise.reject(new Error("broken"));
   await assert.rejects(new DiskSpaceWaiter(soon).retry(broken), /broken/);
 });
 
-test("a wait for disk space can be ended", async () => {
+test("closing a DiskSpaceWaiter makes waiting and later retries return false", async () => {
   const space = new DiskSpaceWaiter(() => () => {});
   const full = (): Promise<void> => Promise.reject(diskFullError("no room"));
   assert.equal(await space.retry(full, () => void setImmediate(() => space.close())), false);

@@ -1,10 +1,9 @@
 /**
- * Finds entries on disk, and knows which of them are still valid.
+ * An in-memory index that locates log entries in the segment files, and knows which entries are still valid.
  *
- * The log is never rewritten: an entry that replaces others is simply written later. The index is sparse. It
- * has a point about every 256 KiB, and one wherever the entry indexes are not consecutive: at a truncation,
- * and in a new segment. Entries between two points are found by reading forward from the first one. Every
- * segment with entries has its own point, so whole segments can be removed.
+ * Segments are never rewritten: an entry that replaces others is simply written later. The index is sparse. It has an
+ * *index point* about every 256 KiB, at every truncation, and at the start of every segment with entries, so that whole
+ * segments can be removed. Entries between two points are found by reading forward from the first one.
  */
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import type { GroupPosition } from "./scan.ts";
@@ -40,22 +39,22 @@ export class EntryIndex {
     return this.#firstIndex;
   }
 
-  /** The last entry of the group that was added last. */
+  /** The index of the last entry that was passed to `add`. */
   get lastAdded(): LogIndex {
     return logIndex(this.#lastAdded);
   }
 
-  /** Entries up to here are on disk, and no write that replaces them is waiting. */
+  /** The highest index that can be read: entries up to here are on disk, and no queued write overwrites them. */
   get readable(): LogIndex {
     return logIndex(this.#readable);
   }
 
-  /** Changes whenever readable entries become invalid. */
+  /** A counter that increases whenever readable entries become invalid, so that a read in progress can detect it. */
   get truncations(): number {
     return this.#truncations;
   }
 
-  /** Entries from `from` on are no longer valid, although their replacements are not added yet. */
+  /** Marks the entries at the index `from` and later as invalid, before their replacements have been written. */
   truncate(from: LogIndex): void {
     if (from > this.#readable) return;
     this.#readable = from - 1;
@@ -63,8 +62,8 @@ export class EntryIndex {
   }
 
   /**
-   * The entries [first, last] are on disk, in a group at `place`. They replace all earlier entries from
-   * `first` on.
+   * Records that the entries `first` to `last` were written to `segment` at the position `place`. They replace any
+   * earlier entries at `first` or later.
    */
   add(first: LogIndex, last: LogIndex, segment: number, place: GroupPosition): void {
     if (first <= this.#lastAdded) {
@@ -83,8 +82,8 @@ export class EntryIndex {
   }
 
   /**
-   * Remove the entries before `first`, and the segments before `segment`, which contain no other valid
-   * entries.
+   * Forgets the entries before the index `first`, and the segments before `segment`, after a compaction. Those segments
+   * must contain no other valid entries.
    */
   forget(first: LogIndex, segment: number): void {
     this.#firstIndex = first;
@@ -105,9 +104,12 @@ export class EntryIndex {
     return this.#points.length;
   }
 
-  /** The point at or before `index`, and the last index that can be read from it. */
+  /**
+   * Returns the nearest index point at or before the entry `index`, and the last entry that can be read from that
+   * point.
+   */
   find(index: LogIndex): IndexRange | undefined {
-    // Most reads are near the end.
+    // Search backwards, because most reads are near the end of the log.
     return this.at(this.#points.findLastIndex(({ first }) => first <= index));
   }
 

@@ -1,11 +1,10 @@
 /**
- * The port for the file operations that the write-ahead log needs. Production uses `node-files.ts`. Tests and
- * the simulator use `crash-files.ts`, which loses unsynced data.
+ * The interface to the file operations that the write-ahead log needs. Production uses `node-files.ts`. Tests and the
+ * simulator use `crash-files.ts`, which loses unsynced data.
  *
- * The log relies on these guarantees. A sector of 512 bytes is written completely or not at all. After a
- * successful `fdatasync`, everything written to the file before it survives a crash; without it, any subset
- * of the sectors may survive. A file name that was created, renamed or removed is durable only after
- * `syncDirectory`.
+ * The log relies on these guarantees. A sector of 512 bytes is written completely or not at all. After a successful
+ * `fdatasync`, everything written to the file before it survives a crash; without it, any subset of the sectors may
+ * survive. A file name that was created, renamed or removed is durable only after `syncDirectory`.
  */
 
 export interface WalFile {
@@ -17,7 +16,10 @@ export interface WalFile {
    */
   writeThrough(bytes: Uint8Array, position: number): Promise<void>;
   fdatasync(): Promise<void>;
-  /** Returns the number of bytes read, which is less than `into` has only at the end of the file. */
+  /**
+   * Reads into the buffer `into`, and returns the number of bytes read. The buffer is filled completely, unless the
+   * file ends first.
+   */
   pread(into: Uint8Array, position: number): Promise<number>;
   size(): Promise<number>;
   /** Sync a new file: its data, its length and all metadata needed to read it. */

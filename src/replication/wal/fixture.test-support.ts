@@ -1,6 +1,4 @@
-/**
- * Shared by the tests of compaction and resets: a log to begin with, and checks of what a crash may leave.
- */
+/** Helpers for the tests of log compaction and reset: a prewritten log, and checks of the state after a crash. */
 import assert from "node:assert/strict";
 import { seededRandom } from "../../lib/random.ts";
 import { readBase } from "./base-record.ts";
@@ -19,7 +17,7 @@ interface Fixture {
   readonly model: LogModel;
 }
 
-/** A log of several segments in which entries were replaced and the vote changed. */
+/** Writes a log of several segments, in which some entries were overwritten and the vote has changed. */
 export async function fixture(seed: number, groups = 30): Promise<Fixture> {
   const files = new CrashFiles(seededRandom(seed));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
@@ -40,7 +38,10 @@ export async function fixture(seed: number, groups = 30): Promise<Fixture> {
 
 export const copyOf = (model: LogModel): LogModel => Object.assign(new LogModel(), model);
 
-/** Whether `act` completes before the process dies after `calls` more calls. */
+/**
+ * Runs `act`, with a crash scheduled after `calls` more file operations. Returns whether `act` completed before the
+ * crash.
+ */
 export async function completesBeforeCrash(
   files: CrashFiles,
   calls: number,
@@ -52,7 +53,10 @@ export async function completesBeforeCrash(
   return done;
 }
 
-/** Open the log after a crash, check it against the model that it matches, write to it, and open it again. */
+/**
+ * Asserts that the log, reopened after a crash, matches one of `models`, and that a further write survives a power
+ * failure. Returns the matching model.
+ */
 export async function expectOneOf(
   files: CrashFiles,
   models: readonly LogModel[],

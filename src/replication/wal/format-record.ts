@@ -1,10 +1,10 @@
 /**
- * The format record proves that a directory was formatted for one particular replica of one cluster. It is
- * written last, so a directory that has it is complete. `open` never creates it: a replica whose disk was
- * emptied may have voted and acknowledged entries before, and must not start as if it were new.
+ * The format record (`format.json`) proves that a directory was formatted for one particular replica of one cluster. It
+ * is written last, so a directory that has it is complete. `open` never creates it: a replica whose disk was emptied
+ * may have voted and acknowledged entries before, and must not start as if it were new.
  *
- * The record also says whether the log was made for a replica that had lost its own. A log cannot be opened
- * without this record, so that fact cannot be lost separately.
+ * The record also says whether the replica is recovering from a lost log. Keeping that flag here means that it cannot
+ * be lost on its own, because a log cannot be opened without this record.
  */
 import { OperatingFailure } from "../../lib/failure.ts";
 import { baseFileName } from "./base-record.ts";
@@ -17,8 +17,8 @@ import { createFirstSegment, firstSegmentBytes, listSegments } from "./segments.
 
 const formatFileName = "format.json";
 /**
- * Replaces the format record once the replica has recovered. It is created beforehand, because the disk may
- * be full by then.
+ * This file is renamed to `format.json` once the replica has recovered from a lost log. It is written in advance,
+ * because the disk may be full by then.
  */
 const recoveredFileName = "recovered.json";
 
@@ -28,8 +28,9 @@ export function isFormatted(directory: LogDirectory): Promise<boolean> {
 }
 
 /**
- * Make the directory an empty log. Refuses a directory that has a format record or contains entries. `prepare`
- * writes the other files, before the format record is written. `recovering`: the replica had lost its own log.
+ * Initializes the directory as an empty log. Refuses a directory that has a `format.json` or contains entries.
+ * `prepare` is called to write any other files, before `format.json` is written. `recovering` marks the new log as the
+ * replacement of a lost one.
  */
 export async function formatDirectory(
   directory: LogDirectory,
@@ -42,7 +43,7 @@ export async function formatDirectory(
   if (await isFormatted(directory)) {
     throw new OperatingFailure(
       "wrong-data",
-      `${directory.path} already holds a write-ahead log, and formatting it would lose what it holds. ` +
+      `${directory.path} already holds a write-ahead log, and formatting the directory would destroy that log. ` +
         "Open it instead, or choose another directory.",
     );
   }
@@ -55,13 +56,16 @@ export async function formatDirectory(
   await writeRecord(directory, formatFileName, recovering ? { ...record, recovering } : record);
 }
 
-/** Mark the replica as recovered. Durable when it resolves; call it again after a failure. */
+/**
+ * Records on disk that the replica has recovered from a lost log. Resolves when that is durable. It is safe to retry
+ * after a failure.
+ */
 export async function clearRecovering(directory: LogDirectory): Promise<void> {
   if (await directory.has(recoveredFileName)) await directory.rename(recoveredFileName, formatFileName);
   await directory.sync();
 }
 
-/** The first segment in the directory that contains a group. */
+/** Returns the name of the first segment file that contains written data, or `undefined` if all are empty. */
 export async function segmentWithGroups(directory: LogDirectory): Promise<string | undefined> {
   for (const name of (await listSegments(directory)).map(segmentName)) {
     const { usedTo } = await directory.withFile(name, async (file) =>
@@ -72,10 +76,7 @@ export async function segmentWithGroups(directory: LogDirectory): Promise<string
   return undefined;
 }
 
-/**
- * Remove what an interrupted format left behind: a first segment without a group. Refuses to remove anything
- * more, which would be data.
- */
+/** Removes the files that an interrupted formatting left behind. Throws instead if a segment contains written data. */
 async function removeLeftovers(directory: LogDirectory): Promise<void> {
   const segment = await segmentWithGroups(directory);
   if (segment !== undefined) {
@@ -104,8 +105,8 @@ export async function checkFormat(
   };
   if (record === undefined) {
     return refuse(
-      `has no ${formatFileName}: it was never formatted, or its files were lost. A replica that lost its votes must not vote.`,
-      "The other replicas continue without it until its log is formatted again as that of a recovering replica.",
+      `has no ${formatFileName}: this log directory was never initialized, or its files were lost. The replica cannot use it, because it may have forgotten its votes.`,
+      "The other replicas continue without it until it gets a new log and recovers from them.",
     );
   }
   if (record.version !== formatVersion) {

@@ -1,4 +1,7 @@
-/** Groups that wait to be written. The newest one still collects writes. */
+/**
+ * The queue for group commit. A *group* is a batch of records that goes to disk in one write. New writes are added to
+ * the newest group.
+ */
 import { assert } from "../../lib/assert.ts";
 import type { LogIndex } from "../../lib/units.ts";
 import type { HardState } from "../raft/effect.ts";
@@ -26,7 +29,7 @@ export class GroupQueue {
     return this.#bytes;
   }
 
-  /** The number of resets whose groups are still queued or being written. */
+  /** The number of log resets that are still queued or being written. */
   get resets(): number {
     return this.#resets;
   }
@@ -37,8 +40,8 @@ export class GroupQueue {
       write.hardState === undefined
         ? this.#groupFor(first)
         : this.#groupBehindHardState(write.hardState, first !== undefined);
-    // Cutting a torn tail removes the last group. A membership entry must not be lost that way, so another
-    // group follows it before the write is reported as done.
+    // After a crash, the last group on disk may be cut off as torn. A membership entry must not be lost that way, so
+    // its write is reported as done only after a further group has followed it.
     const members = write.entries.findLastIndex(({ kind }) => kind === "membership") + 1;
     if (members === 0) this.#fill(group, write.entries, done);
     else {
@@ -56,7 +59,10 @@ export class GroupQueue {
     group.hardState = this.#hardState;
   }
 
-  /** Add the groups of a reset. The second one carries the new base, and calls `done` when it is durable. */
+  /**
+   * Queues the two groups that begin a log reset. Both hold the term and vote. The second also carries the new base,
+   * and calls `done` when it is durable.
+   */
   addReset(base: ResetBase, hardState: HardState, done: () => void): void {
     const group = this.#groupBehindHardState(hardState, false);
     group.base = base;
@@ -64,7 +70,7 @@ export class GroupQueue {
     this.#resets++;
   }
 
-  /** Take the oldest group, to write it. Return it with `recycle`. */
+  /** Removes the oldest group from the queue, to write it. Pass it to `recycle` afterwards. */
   shift(): Group | undefined {
     const group = this.#waiting.shift();
     if (group !== undefined) this.#bytes -= group.length;
@@ -80,9 +86,9 @@ export class GroupQueue {
   }
 
   /**
-   * Write a changed term or vote in two separate groups, before any entries. Cutting a torn tail removes the
-   * last group. A replica that lost an entry that way is merely doubtful, but one that lost its vote could
-   * vote twice in a term, which nothing could repair.
+   * Queues a changed term or vote twice, in two separate groups, and returns the group to which the write's entries
+   * should be added. After a crash, the last group may be cut off as torn. A replica can recover an entry that it lost
+   * that way. But if it lost its vote, it could vote twice in a term, which nothing could repair.
    */
   #groupBehindHardState(hardState: HardState, entries: boolean): Group {
     this.#hardState = hardState;
@@ -96,8 +102,8 @@ export class GroupQueue {
   }
 
   /**
-   * The group that collects writes. A new one if the entries would not be consecutive in it, or if it is
-   * full.
+   * Returns the group to which entries starting at the index `first` should be added. That is the newest group, unless
+   * it is closed or full, or the entries would not be consecutive in it.
    */
   #groupFor(first: LogIndex | undefined): Group {
     const last = this.#waiting.at(-1);

@@ -1,6 +1,6 @@
 /**
- * Writes groups to disk, one after the other, each with one durable write after the previous group. When the
- * current segment is full, it continues in the next one.
+ * Appends groups (batches of records) to the log's current segment file, one at a time, each with a single durable
+ * write. When the segment is full, it continues in the next one.
  */
 import { DurationHistogram } from "../../lib/duration-histogram.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -15,17 +15,17 @@ import { walLimits } from "./wal-types.ts";
 
 export interface GroupEvents {
   /**
-   * A group is durable at `place`. If this returns a promise, the next group is written only after that has
-   * resolved to true.
+   * Called when a group has been durably written to `segment` at the position `place`. If it returns a promise, the
+   * next group is written only after that promise resolves to true.
    */
   durable(group: Group, segment: number, place: GroupPosition): Promise<boolean> | undefined;
-  /** There may now be more or less space for entries. */
+  /** Called when the disk space that is available for entries may have changed. */
   spaceMayHaveChanged(): void;
   failed(error: OperatingFailure): void;
 }
 
 export class GroupWriter {
-  /** The time that each group took, from the write until it was durable. */
+  /** The latency of each group's durable write. */
   readonly durations = new DurationHistogram();
   readonly #directory: LogDirectory;
   readonly #identity: WalIdentity;
@@ -36,10 +36,10 @@ export class GroupWriter {
   readonly #events: GroupEvents;
 
   #segment: Segment;
-  /** The position of the next group. */
+  /** The offset, sequence number and chained checksum with which the next group will be written. */
   #next: GroupPosition;
   #inProgress: Group | undefined;
-  /** Set while groups are written, or will be at the end of this turn of the event loop. */
+  /** The running write loop. It is set from the moment that a write is scheduled until the queue is empty. */
   #running: Promise<void> | undefined;
   readonly #failure: PromiseWithResolvers<void> = Promise.withResolvers();
   #failed = false;
@@ -69,12 +69,12 @@ export class GroupWriter {
     this.#prepareNext();
   }
 
-  /** The newest segment in use. */
+  /** The number of the segment file that is being written. */
   get segment(): number {
     return this.#segment.number;
   }
 
-  /** The position of the next group. */
+  /** The file name and offset at which the next group will be written. */
   get end(): { readonly segment: string; readonly offset: number } {
     return { segment: segmentName(this.#segment.number), offset: this.#next.offset };
   }
@@ -89,8 +89,8 @@ export class GroupWriter {
   }
 
   /**
-   * Whether entries may be queued. True unless the next segment could not be prepared and the current one has
-   * little space left.
+   * Whether there is disk space to queue more entries. False only if the next segment could not be preallocated, and
+   * the current one has little space left.
    */
   get hasRoom(): boolean {
     if (!this.#supply.full) return true;
@@ -99,8 +99,8 @@ export class GroupWriter {
   }
 
   /**
-   * Whether entries of this size could be queued even if `hasRoom` is false, and would leave enough space for
-   * terms and votes.
+   * Whether `bytes` of entries can still be queued from the reserve when `hasRoom` is false, while leaving enough space
+   * for terms and votes.
    */
   fits(bytes: number): boolean {
     return !this.#supply.full || this.#bytesLeft >= bytes + walLimits.votesBytes;
@@ -111,15 +111,14 @@ export class GroupWriter {
   }
 
   /**
-   * Something was queued. Begin to write it at the end of this turn of the event loop, unless a write is in
-   * progress.
+   * Starts writing the queued groups in a microtask, unless a write is already in progress. Call this after queueing.
    */
   schedule(): void {
     if (this.#supply.full) this.#events.spaceMayHaveChanged();
     this.#running ??= Promise.resolve().then(() => this.#run());
   }
 
-  /** Write everything that is queued and fits on the disk. Nothing may be queued any more. */
+  /** Waits until all queued groups that fit on the disk are written. The caller must queue nothing afterwards. */
   async finish(): Promise<void> {
     this.#space.close();
     await Promise.race([this.#running, this.#failure.promise]);
@@ -132,7 +131,7 @@ export class GroupWriter {
     await this.#segment.file.close().catch(this.fail);
   }
 
-  /** Stop writing, and report no further write as done. */
+  /** Handles a disk error: stops writing, acknowledges no further write, and reports the failure. */
   readonly fail = (error: Error): void => {
     if (this.#failed) return;
     this.#failed = true;
@@ -175,7 +174,8 @@ export class GroupWriter {
     const chain = group.seal(from, this.#seed);
     const isFirst = from.offset + group.length > this.#segment.bytes;
     if (isFirst) {
-      // The next segment is usually ready long before, and is large enough for the group.
+      // The group does not fit, so switch to the next segment. That one is usually preallocated long before, and large
+      // enough.
       const next = await this.#supply.take(this.#segment.number + 1, segmentHeaderBytes + group.length);
       if (next === undefined) return undefined;
       await this.#segment.file.close();

@@ -1,7 +1,7 @@
 /**
- * A group that collects writes. Entries are encoded at once into the buffer that will be written to disk, so
- * only the callbacks are kept besides. The buffer has space for a segment header in front: the first group of
- * a segment is written together with the header.
+ * A *group* is a batch of log writes that goes to disk together (group commit). Entries are encoded straight into the
+ * buffer that will be written, so only the completion callbacks are kept besides. The buffer has space for a segment
+ * header in front, because the first group of a segment is written together with that header.
  */
 import { crc32 } from "node:zlib";
 import { assert } from "../../lib/assert.ts";
@@ -30,18 +30,18 @@ export class Group {
   #bytes = new Uint8Array(initialBytes);
   #view = new DataView(this.#bytes.buffer);
   #length = groupStartOffset + groupHeaderBytes;
-  /** The index of the first entry; undefined while `entries` is 0. */
+  /** The index of the group's first entry. It is meaningless while `entries` is 0. */
   first: LogIndex = logIndex(0);
   entries = 0;
   /** Set when no more writes may be added. */
   closed = false;
   /**
-   * Set for the last group of a reset: once it is durable, the log is emptied and continues after this entry.
+   * Set on the last group of a log reset: once the group is durable, the log is emptied and continues after this entry.
    */
   base: ResetBase | undefined;
   /** The term and vote as of the last write that was added. */
   hardState: HardState = { term: term(0), votedFor: undefined };
-  /** Called in this order when the group is durable. */
+  /** The callbacks of the group's writes, which are called in order when the group is durable. */
   readonly done: (() => void)[] = [];
 
   /** The size of the group on disk, without a segment header. */
@@ -81,7 +81,10 @@ export class Group {
     this.#length = at;
   }
 
-  /** Complete the header; nothing may be added afterwards. Returns the chain checksum after this group. */
+  /**
+   * Pads the group and fills in its header and checksums. Nothing may be added afterwards. Returns the group's chained
+   * checksum, from which the next group's is computed.
+   */
   seal(from: ChainPoint, seed: number): number {
     const { hardState } = this;
     const padded = Math.ceil(this.#length / groupAlignment) * groupAlignment;

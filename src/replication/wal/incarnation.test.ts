@@ -35,7 +35,7 @@ test("every start gets a higher incarnation than all earlier starts, despite cra
   assert.ok(deaths > 50, `${deaths} incarnations ended before they had their number`);
 });
 
-test("a damaged incarnation number is an error: counting does not restart from 1", async () => {
+test("a corrupt incarnation file throws WalDamaged, instead of restarting the count at 1", async () => {
   const files = new CrashFiles(seededRandom(1));
   await initializeIncarnation(new LogDirectory(directory, files));
   await nextIncarnation(new LogDirectory(directory, files));
@@ -44,7 +44,7 @@ test("a damaged incarnation number is an error: counting does not restart from 1
   await assert.rejects(nextIncarnation(new LogDirectory(directory, files)), WalDamaged);
 });
 
-test("a replica that lost its incarnation number continues from the wall clock", async () => {
+test("a replica that lost its incarnation number gets a new, higher one that is derived from the wall clock", async () => {
   const random = seededRandom(1);
   const files = new CrashFiles(random);
   await seedIncarnation(new LogDirectory(directory, files), 0, 5_000.7, random);
@@ -56,7 +56,7 @@ test("a replica that lost its incarnation number continues from the wall clock",
   assert.ok((await nextIncarnation(new LogDirectory(directory, files))) > first + 1);
 });
 
-test("two starts that lost the same incarnation number get different new numbers, even if the wall clock was set back", async () => {
+test("replicas that repeatedly lose their incarnation number never get the same new number twice, even if the clock was set back", async () => {
   const random = seededRandom(1);
   const numbers: number[] = [];
   const known = 5_000_000;
@@ -74,7 +74,7 @@ test("two starts that lost the same incarnation number get different new numbers
   assert.equal(new Set(numbers).size, numbers.length);
 });
 
-test("a missing incarnation number is an error: peers would ignore a replica that counts from 1 again", async () => {
+test("a missing incarnation file throws WalDamaged, instead of restarting the count at 1", async () => {
   await assert.rejects(
     nextIncarnation(new LogDirectory(directory, new CrashFiles(seededRandom(1)))),
     WalDamaged,

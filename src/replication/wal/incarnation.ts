@@ -1,6 +1,7 @@
 /**
- * Counts the starts of a replica. What a replica said before a crash may be lost with the crash, so its peers
- * must be able to tell its incarnations apart. The number is durable before the replica sends anything.
+ * Stores a replica's incarnation number, which increases with each start. A crash may destroy what the replica had
+ * acknowledged, so its peers must be able to tell messages from before and after a restart apart. The new number is
+ * durable before the replica sends anything.
  */
 import { OperatingFailure } from "../../lib/failure.ts";
 import { integerBetween, type Random } from "../../lib/random.ts";
@@ -10,10 +11,13 @@ import type { LogDirectory } from "./log-directory.ts";
 
 const incarnationFileName = "incarnation";
 
-/** The number of incarnations per millisecond of wall-clock time. No replica restarts that often. */
+/**
+ * When an incarnation number is derived from the wall clock, each millisecond counts as this many starts. No replica
+ * restarts that often.
+ */
 const incarnationsPerMs = 1_000;
 
-/** The number of the last start. Throws `WalDamaged` if it is missing or cannot be read. */
+/** Reads the incarnation number of the previous start. Throws `WalDamaged` if it is missing or corrupt. */
 async function lastIncarnation(directory: LogDirectory): Promise<number> {
   const record = (await readRecord(directory, incarnationFileName)) as
     | { readonly incarnation: unknown }
@@ -25,14 +29,14 @@ async function lastIncarnation(directory: LogDirectory): Promise<number> {
   return last;
 }
 
-/** Prepare a new replica, whose first start will have number 1. */
+/** Writes the incarnation file of a new replica, whose first start will have the number 1. */
 export async function initializeIncarnation(directory: LogDirectory): Promise<void> {
   await writeRecord(directory, incarnationFileName, { incarnation: 0 });
 }
 
 /**
- * The number of this start: the last one plus 1. Throws `WalDamaged` if the last number is missing or cannot
- * be read, because peers ignore a replica that counts from 1 again.
+ * Durably increments the incarnation number, and returns the new value. Throws `WalDamaged` if the stored number is
+ * missing or corrupt, because peers would ignore a replica that counts from 1 again.
  */
 export async function nextIncarnation(directory: LogDirectory): Promise<number> {
   const last = await lastIncarnation(directory);
@@ -40,12 +44,14 @@ export async function nextIncarnation(directory: LogDirectory): Promise<number> 
   return last + 1;
 }
 
-/** The peers know a newer incarnation of this replica, so this process must exit. */
+/**
+ * Thrown to make the process exit when its peers have seen a higher incarnation number of this replica than its own.
+ */
 export class IncarnationOutdated extends OperatingFailure {
   constructor(own: number, known: number) {
     super(
       "unavailable",
-      `This replica runs as incarnation ${own}, but its peers know incarnation ${known} and ignore older ones. It restarts with a newer incarnation.`,
+      `The other replicas ignore this replica, because its incarnation (restart counter) is ${own} and they have already seen ${known}. It restarts with a higher number.`,
     );
   }
 }
@@ -55,20 +61,23 @@ export class IncarnationOutdated extends OperatingFailure {
  * started.
  */
 function incarnationAtTime(wallClockMs: number, random: Random): number {
-  // Two starts that appear to happen at the same time, because the clock was set back, are unlikely to get
-  // the same number.
+  // Add a random part, so that two starts at the same clock time (after the clock was set back) are unlikely to get the
+  // same number.
   return (
     Math.max(0, Math.floor(wallClockMs)) * incarnationsPerMs + integerBetween(random, 1, incarnationsPerMs)
   );
 }
 
-/** The minimum number of incarnations to skip, which corresponds to about half an hour. At most twice as many are skipped. */
+/**
+ * `skipPastIncarnation` skips between this many and twice this many numbers. In numbers derived from the wall clock,
+ * that is about 17 to 33 minutes.
+ */
 const skippedIncarnationsMin = 1_000_000 * incarnationsPerMs;
 
 /**
- * Make the next start use a number well above `known`, by a random distance. The peers know that incarnation,
- * but perhaps not the ones after it. If two incarnations had the same number, acknowledgements of the first
- * would be taken for those of the second.
+ * Makes the next start use an incarnation number that is a large, random distance above `known`, the highest one that
+ * the peers have seen. Slightly higher numbers may have been used without the peers knowing. If two runs had the same
+ * number, acknowledgements of the first would be mistaken for those of the second.
  */
 export async function skipPastIncarnation(
   directory: LogDirectory,
@@ -80,7 +89,7 @@ export async function skipPastIncarnation(
   });
 }
 
-/** The highest number that can be read in any of these directories; 0 if there is none. */
+/** Returns the highest readable incarnation number in these log directories, or 0 if there is none. */
 export async function highestIncarnation(directories: readonly LogDirectory[]): Promise<number> {
   const numbers = await Promise.all(directories.map(lastIncarnationOr0));
   return Math.max(0, ...numbers);
@@ -94,11 +103,12 @@ async function lastIncarnationOr0(directory: LogDirectory): Promise<number> {
 }
 
 /**
- * Choose a number for a replica that has lost its own. `known`: the highest number of an earlier start that
- * is still known, or 0. The next start uses the wall clock, or a number well above `known` if that is higher.
+ * Writes a new incarnation number for a replica that has lost its own. The number is derived from the wall clock, or is
+ * well above `known` if that is higher. `known` is the highest number of an earlier start that can still be found, or
+ * 0.
  *
- * The number only has to be higher than all earlier ones. If it is not, because the clock was set back, the
- * peers ignore the replica and tell it the number that they know (`IncarnationOutdated`).
+ * The number only has to be higher than all earlier ones. If it is not, because the clock was set back, the peers
+ * ignore the replica and tell it the number that they know (`IncarnationOutdated`).
  */
 export async function seedIncarnation(
   directory: LogDirectory,

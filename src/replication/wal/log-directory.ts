@@ -1,4 +1,4 @@
-/** The directory of a log, on the real disk or on another implementation of files.ts. */
+/** Wraps the directory of a write-ahead log, on the real disk or on a simulated one (files.ts). */
 import { basename, dirname, join } from "node:path";
 import type { WalFile, WalFiles } from "./files.ts";
 import { nodeFiles } from "./node-files.ts";

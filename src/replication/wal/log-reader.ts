@@ -20,7 +20,10 @@ import { entriesOf, type GroupPosition, type ScannedGroup, scanGroups } from "./
 import { readSegmentHeader, segmentHeaderBytes, segmentName, type WalIdentity } from "./segment-format.ts";
 import { listSegments } from "./segments.ts";
 
-/** If the log is compacted this often while it is being opened, something else is wrong. */
+/**
+ * How often to retry opening the segments if a concurrent compaction deletes one. After that, the segment counts as
+ * missing.
+ */
 const openAttemptsMax = 20;
 
 interface OpenLog {
@@ -30,7 +33,7 @@ interface OpenLog {
 
 type SkippedLog = OpenLog & { readonly skippedThrough: number };
 
-/** All segments of the log at one moment; `undefined` if it was compacted meanwhile. */
+/** Opens all segment files of the log. Returns `undefined` if a concurrent compaction has deleted one. */
 async function openOnce(directory: LogDirectory): Promise<OpenLog | undefined> {
   const log: OpenLog = { base: await readBase(directory), segments: [] };
   const numbers = (await listSegments(directory)).filter((number) => number >= log.base.segment);
@@ -59,7 +62,10 @@ async function closeLog(log: OpenLog): Promise<void> {
   for (const { file } of log.segments) await file.close();
 }
 
-/** Calls `each` with every group of the chain, in order, until it returns false. */
+/**
+ * Calls `each` with every valid group (batch of records) in the segments, in order, until it returns false or the chain
+ * of checksums ends.
+ */
 async function scanChain(
   log: OpenLog,
   identity: WalIdentity,
@@ -71,7 +77,8 @@ async function scanChain(
     const header = new Uint8Array(segmentHeaderBytes);
     await file.pread(header, 0);
     const from = readSegmentHeader(header, identity, number);
-    // Either the segment is only prepared, or the segment before it has grown since it was read.
+    // Stop if this segment is only preallocated, or if it does not continue the previous one, which must then have
+    // grown since it was read.
     if (from === undefined) return;
     if (before !== undefined && (from.sequence !== before.sequence || from.chain !== before.chain)) return;
     const start = { ...from, offset: segmentHeaderBytes };
@@ -83,7 +90,7 @@ async function scanChain(
   }
 }
 
-/** The log as if it were compacted as far as possible without losing the entry `from`. */
+/** Returns the log without those leading segments that contain only entries before the index `from`. */
 async function skipSegments(log: OpenLog, identity: WalIdentity, from: number): Promise<SkippedLog> {
   for (let i = log.segments.length - 1; i > 0 && from > log.base.index; i--) {
     const rest = { ...log, segments: log.segments.slice(i) };
@@ -97,7 +104,10 @@ async function skipSegments(log: OpenLog, identity: WalIdentity, from: number): 
   return { ...log, skippedThrough: log.base.index };
 }
 
-/** For each group in order, its last entry that was not replaced by a later group; 0 if there is none. */
+/**
+ * For each group (batch of records), in order: the index of its last entry that no later group has overwritten. A value
+ * below the group's first index means that there is none.
+ */
 async function lastValidIndexPerGroup(log: SkippedLog, identity: WalIdentity): Promise<readonly number[]> {
   const groups: (readonly [first: number, last: number] | undefined)[] = [];
   let last = log.skippedThrough;
@@ -121,8 +131,9 @@ async function lastValidIndexPerGroup(log: SkippedLog, identity: WalIdentity): P
 }
 
 /**
- * Calls `each` with every entry of the log in the directory `path`, in order, until it returns false. The payload
- * is valid only during the call. Entries before `from` are left out. Resolves to the log's base.
+ * Calls `each` with the entries of the log in the directory `path`, in order and starting at the index `from`, until it
+ * returns false. An entry's payload is valid only during the call. Resolves to the last entry that was compacted away
+ * (the log's base).
  */
 export async function readLog(
   path: string,

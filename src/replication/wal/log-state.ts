@@ -1,4 +1,7 @@
-/** The state of a log on disk. A start builds it group by group, and the open log updates it. */
+/**
+ * An in-memory summary of the write-ahead log's files. Startup builds it by scanning the log, and later writes keep it
+ * up to date.
+ */
 import { type LogIndex, logIndex, term } from "../../lib/units.ts";
 import type { EntryId } from "../log/port.ts";
 import type { HardState } from "../raft/effect.ts";
@@ -16,15 +19,18 @@ export class LogState {
   readonly index: EntryIndex;
   readonly terms: TermRun[] = [];
   readonly memberships: MembershipHistory;
-  /** The newest membership entry that is visible on disk, even if it was replaced since. */
+  /**
+   * The index and term of the newest membership entry that was found in the files, even if a later write has
+   * overwritten it.
+   */
   newestMembership: EntryId = { index: logIndex(0), term: term(0) };
   readonly segments = new SegmentList();
   hardState: HardState;
   lastIndex: LogIndex;
-  /** The newest segment in use; 0 before the first. */
+  /** The number of the newest segment in use, or 0 before the first one is scanned. */
   segment = 0;
   place: GroupPosition = { offset: 0, sequence: 0, chain: 0 };
-  /** The bytes from here on may not be on the disk yet. */
+  /** The offset in the newest segment from which data may not have been synced yet. */
   unsyncedFrom = 0;
   cut: TailCut | undefined;
 
@@ -37,7 +43,10 @@ export class LogState {
     this.memberships = new MembershipHistory(members === undefined ? [] : [{ from: base.index, members }]);
   }
 
-  /** Returns false, and changes nothing, if the group's entries do not continue the log. */
+  /**
+   * Adds a scanned group (batch of records) to the summary. Returns false, and changes nothing, if its entries do not
+   * continue the log.
+   */
   add(group: ScannedGroup): boolean {
     const counts = group.entries > 0 && group.place.sequence >= this.base.sequence;
     const continues = group.firstIndex > this.base.index && group.firstIndex <= this.lastIndex + 1;

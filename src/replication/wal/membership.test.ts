@@ -1,6 +1,6 @@
 /**
- * Membership entries in the write-ahead log: they are found at a start, compaction keeps the current members,
- * and a cut tail never contains them.
+ * Tests membership entries in the write-ahead log: startup finds them, compaction keeps the current members, and they
+ * cannot be lost with a torn tail.
  */
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
@@ -37,7 +37,7 @@ beforeEach(async () => {
   });
 });
 
-test("a log begins with the bootstrap members, followed by its membership entries", async () => {
+test("a reopened log reports its initial members, followed by those of its membership entries", async () => {
   const first = await open(files, dir, segmentBytes);
   assert.deepEqual(first.recovered.memberships, [{ from: 0, members: members(1, 2, 3) }]);
   await write(first.wal, [entry(1, 1, 10), says(2, members(1, 2)), entry(3, 1, 10)]);
@@ -55,7 +55,7 @@ test("a log begins with the bootstrap members, followed by its membership entrie
   await wal.close();
 });
 
-test("replacing a membership entry undoes it", async () => {
+test("a membership entry that was overwritten is no longer reported when the log is reopened", async () => {
   const { wal } = await open(files, dir, segmentBytes);
   await write(wal, [entry(1, 1, 10), says(2, members(1, 2))]);
   await write(wal, [entry(2, 2, 10)]);
@@ -65,7 +65,7 @@ test("replacing a membership entry undoes it", async () => {
   await again.wal.close();
 });
 
-test("compacting a log beyond a membership change keeps the members", async () => {
+test("the log keeps the current members when their membership entry is compacted away", async () => {
   const { wal } = await open(files, dir, segmentBytes);
   await write(wal, [entry(1, 1, 10), says(2, members(1, 2))]);
   for (let index = 3; index < 40; index++) await write(wal, [entry(index, 1, 500)]);
@@ -77,7 +77,7 @@ test("compacting a log beyond a membership change keeps the members", async () =
   await again.wal.close();
 });
 
-test("a log that was reset does not contain the members", async () => {
+test("after a log reset, the write-ahead log reports no membership", async () => {
   const { wal } = await open(files, dir, segmentBytes);
   await write(wal, [entry(1, 1, 10), says(2, members(1, 2))]);
   await wal.reset({ index: logIndex(9), term: term(1) }, { term: term(1), votedFor: undefined });
@@ -87,7 +87,7 @@ test("a log that was reset does not contain the members", async () => {
   await again.wal.close();
 });
 
-test("a membership entry is acknowledged only after a further write group follows it on disk", async () => {
+test("a membership entry is acknowledged only after a second disk sync, so that it cannot be lost as a torn last write", async () => {
   const { wal } = await open(files, dir, segmentBytes);
   const before = wal.stats.syncs;
   await write(wal, [entry(1, 1, 10), says(2, members(1, 2)), entry(3, 1, 10)]);

@@ -1,7 +1,4 @@
-/**
- * Shared by the tests of the write-ahead log: a model, which is a plain list of entries that the log must
- * match.
- */
+/** A reference model for the tests of the write-ahead log: a plain list of entries that the real log must match. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { logIndex, replicaId, term } from "../../lib/units.ts";
@@ -30,10 +27,13 @@ export type Step =
   | { readonly kind: "reset"; readonly ahead: number; readonly term: number }
   | { readonly kind: "restart" };
 
-/** Without a vote, the hard state is not changed. */
+/** A write to perform. If `vote` is omitted, the write changes neither term nor vote. */
 type WriteStep = Omit<Extract<Step, { kind: "write" }>, "kind" | "vote"> & { readonly vote?: number };
 
-/** `from` counts back from the end of the log. */
+/**
+ * Generates random steps for property tests. In a generated write, `from` is how many entries at the end of the log to
+ * overwrite.
+ */
 export const steps: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 5,
@@ -69,12 +69,12 @@ export function entry(index: number, ofTerm: number, bytes: number): Entry {
 }
 
 export class LogModel {
-  /** The base of the last reset. */
+  /** The entry after which the log continued at its last reset. */
   base: LogBase = zeroBase;
   /** All entries since the last reset, including compacted ones. */
   entries: readonly Entry[] = [];
   hardState: HardState = { term: term(0), votedFor: undefined };
-  /** Entries up to here are no longer replaced, and may have been compacted. */
+  /** Entries up to this index will not be overwritten any more, and may have been compacted. */
   committed = 0;
 
   get lastIndex(): number {
@@ -91,7 +91,7 @@ export class LogModel {
     Object.assign(this, { base, hardState, entries: [], committed: base.index });
   }
 
-  /** The first index of a write that reaches `back` entries back from the end, if that is possible. */
+  /** The start index for a write that overwrites the last `back` entries, or fewer if some of them are committed. */
   place(back: number): number {
     return Math.max(this.committed + 1, this.lastIndex + 1 - back);
   }
@@ -122,7 +122,7 @@ export class LogModel {
       expected.slice(0, count).reduce((sum, each) => sum + each.payload.length, 0);
     assert.ok(read.length === 1 || bytes(read.length) <= maxBytes, "no more than was asked for");
     assert.ok(read.length >= 1, "but one at least");
-    // If entries fill a read exactly, an empty one may remain for the next read.
+    // A read may stop once it has exactly `maxBytes`, even if the next entry is empty and would still fit.
     const isFull = bytes(read.length) >= maxBytes || bytes(read.length + 1) > maxBytes;
     assert.ok(isFull || read.length === expected.length, "nor less");
   }
@@ -138,7 +138,7 @@ export function open(files: WalFiles, dir: string, segmentBytes: number, who = i
   });
 }
 
-/** Creates the write of a step that gives its first index explicitly. */
+/** Builds the `WalWrite` for a step whose `from` is an absolute log index. */
 export function writeOf(step: WriteStep): WalWrite {
   const entries = Array.from({ length: step.count }, (_, i) => entry(step.from + i, step.term, step.bytes));
   if (step.vote === undefined) return { entries };
@@ -152,7 +152,10 @@ export async function write(wal: WriteAheadLog, model: LogModel, step: WriteStep
   model.apply(what);
 }
 
-/** Compact the log, after telling the model how far. Returns the new base if anything was removed. */
+/**
+ * Marks the entries up to `through` as committed in the model, and compacts the log. Returns the new base if anything
+ * was removed.
+ */
 export async function compact(wal: WriteAheadLog, model: LogModel, through: number) {
   model.committed = Math.max(model.committed, through);
   const base = await wal.compact(logIndex(through));
@@ -186,7 +189,10 @@ export async function run(wal: WriteAheadLog, model: LogModel, step: Step): Prom
   if (step.kind === "reset") await reset(wal, model, model.committed + step.ahead, step.term, 2);
 }
 
-/** Checks that the recovered state and the readable entries match the model, from a permitted base on. */
+/**
+ * Asserts that a reopened log's recovered state and readable entries match the model. The log may be compacted up to
+ * any committed entry.
+ */
 export async function check(wal: WriteAheadLog, recovered: RecoveredLog, model: LogModel): Promise<void> {
   assert.deepEqual(recovered.hardState, model.hardState);
   const { base } = recovered;

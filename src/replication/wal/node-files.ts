@@ -10,24 +10,25 @@ const [fdatasync, fsync, fstat] = [promisify(fs.fdatasync), promisify(fs.fsync),
 const [open, close] = [promisify(fs.open), promisify(fs.close)];
 
 /**
- * With this flag, each write includes an fdatasync. One call instead of two saves a trip to Node's thread pool, which
- * takes longer than writing a small group to the system's cache. On systems other than Linux, the flag promises less
+ * With O_DSYNC, each write includes an fdatasync. One call instead of two saves a trip to Node's thread pool, which
+ * takes longer than a small write to the page cache. It is used only on Linux: on other systems, the flag promises less
  * than Node's fdatasync, or does not exist.
  */
 const writeThroughFlags =
   process.platform === "linux" ? fs.constants.O_RDWR | fs.constants.O_DSYNC : undefined;
 
 /**
- * Linux caches a file in units (folios) as large as the writes that created it, and visits every block of a unit when
- * one of them is written again. After writes of 1 MiB, that took 7 % of a market's processor time. Smaller pieces
- * would take too many turns of a busy event loop to fill the next segment in time.
+ * Large buffered writes are split into pieces of this size. Linux caches a file in units (folios) as large as the
+ * writes that created it, and visits every block of a unit when one of them is written again. With pieces of 1 MiB,
+ * that took 7 % of a market's CPU time. With even smaller pieces, a busy event loop would need too many turns to
+ * preallocate the next segment in time.
  */
 const cachedWriteBytes = 128 * 1024;
 
 class NodeFile implements WalFile {
   readonly #path: string;
   readonly #handle: number;
-  /** A second handle with `writeThroughFlags`, opened when it is first needed. */
+  /** A second file descriptor, opened with O_DSYNC when it is first needed. */
   #writeThrough: Promise<number> | undefined;
 
   constructor(path: string, handle: number) {
@@ -50,7 +51,7 @@ class NodeFile implements WalFile {
     await this.#write(await this.#writeThrough, bytes, position);
   }
 
-  /** The system may write fewer bytes than requested. If the reason is an error, the next call reports it. */
+  /** Writes all of `bytes`, looping after short writes. If an error caused a short write, the next call reports it. */
   async #write(handle: number, bytes: Uint8Array, position: number): Promise<void> {
     for (let done = 0; done < bytes.length; ) {
       const left = bytes.length - done;

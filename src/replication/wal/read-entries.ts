@@ -1,4 +1,6 @@
-/** Reads entries from disk, for followers and starts that need more than the in-memory tail. */
+/**
+ * Reads log entries from the segment files: at startup, and whenever entries are needed that are no longer in memory.
+ */
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import { logLimits } from "../raft/log-limits.ts";
 import type { Entry } from "../raft/message.ts";
@@ -9,9 +11,9 @@ import { entriesOf, scanGroups } from "./scan.ts";
 import { segmentName } from "./segment-format.ts";
 
 /**
- * Reads entries from `from` on: at most `maxBytes` of payload, but at least one entry. Empty if `from` is not
- * on disk yet; `undefined` if it was compacted, perhaps during this call. Entries that were replaced during
- * the call are not returned.
+ * Reads entries starting at the index `from`: as many as fit into `maxBytes` of payload, but at least one. Returns an
+ * empty list if that entry is not on disk yet, and `undefined` if it was compacted, even during this call. Entries that
+ * were overwritten during the call are not returned.
  */
 export async function readEntries(
   directory: LogDirectory,
@@ -22,7 +24,7 @@ export async function readEntries(
   while (from >= index.firstIndex) {
     const truncations = index.truncations;
     const entries = await readOnce(directory, index, from, maxBytes).catch((error: unknown) => {
-      // The segment may have been deleted during this read.
+      // Ignore the error if a compaction has deleted the segment during this read.
       if (from >= index.firstIndex) throw error;
       return [];
     });
@@ -55,7 +57,7 @@ async function readOnce(
   return entries;
 }
 
-/** The newest entries whose payloads, each with its overhead in memory, fit into `maxBytes`. */
+/** Reads the newest entries of the log, as many as fit into `maxBytes` of memory, including each entry's overhead. */
 export async function readTail(
   directory: LogDirectory,
   index: EntryIndex,
@@ -79,8 +81,8 @@ export async function readTail(
 }
 
 /**
- * Reads forward from `point`: the entries [from, last], or fewer once they have more than `enough` bytes of
- * payload.
+ * Reads the entries `from` to `last` by scanning forward from an index point. Stops early once their payloads exceed
+ * `enough` bytes.
  */
 async function readFromPoint(
   directory: LogDirectory,

@@ -1,16 +1,14 @@
 /**
- * Reads the log at a start, and repairs what a crash may have left.
+ * Reads the write-ahead log at startup, and repairs what a crash may have left. A *group* is the data of one write.
  *
- * 1. Read everything and change nothing: the base record, then all segments from there on. Check every
- *    group's checksum and its place in the chain. Invalid data is a *torn tail* only if nothing of the log
- *    follows it: no group with a later sequence number in the segment, and no data in a later segment.
- *    Everything else is `WalDamaged`.
- * 2. Cut a torn tail: overwrite it with zeros, so that it can never be mistaken for a part of the log. It may
- *    have contained an acknowledged group, and the replica must remember that even if it crashes now. So the
- *    cut is first recorded in a separate file, which remains until `clearCut`.
- * 3. Write and sync the last group again. The previous process may have died between its write and its sync,
- *    or *because* the sync failed. In the second case the system's cache considers pages clean that never
- *    reached the disk.
+ * 1. Read everything and change nothing: `base.json`, then all segments that it refers to. Check every group's checksum
+ *    and its place in the checksum chain. Invalid data is a *torn tail* only if nothing of the log follows it: no group
+ *    with a later sequence number in the segment, and no data in a later segment. Everything else is `WalDamaged`.
+ * 2. Cut a torn tail: overwrite it with zeros, so that it can never be mistaken for a part of the log. It may have
+ *    contained an acknowledged group, and the replica must remember that even if it crashes now. So the cut is first
+ *    recorded in a separate file, which remains until `clearCut`.
+ * 3. Write and sync the last group again. The previous process may have died between its write and its sync, or
+ *    *because* the sync failed. In the second case the page cache considers pages clean that never reached the disk.
  * 4. Delete segments that an interrupted compaction or reset has left behind.
  */
 import { readBase } from "./base-record.ts";
@@ -62,7 +60,10 @@ async function rewriteLastGroup(file: WalFile, state: LogState): Promise<void> {
   await file.fdatasync();
 }
 
-/** Where the valid data ends. Nothing of the log may follow. */
+/**
+ * The place where the log's valid data ends. If more log data follows it, the log is damaged, and `found` describes
+ * how.
+ */
 interface LogEnd {
   readonly segment: string;
   readonly offset: number;
@@ -85,12 +86,15 @@ async function scanLog(directory: LogDirectory, identity: WalIdentity): Promise<
   if (state.segment === 0) throw new WalDamaged(segmentName(base.segment), 0, "the segment is missing");
   if (state.place.sequence < base.sequence) {
     const { segment, place } = state;
-    throw new WalDamaged(segmentName(segment), place.offset, "groups that were durable are missing");
+    throw new WalDamaged(segmentName(segment), place.offset, "data that had been synced to disk is missing");
   }
   return state;
 }
 
-/** Returns where the log ends in this segment; `undefined` if the next segment may continue it. */
+/**
+ * Scans one segment into `state`. Returns where the log ends if it ends in this segment or an earlier one, or
+ * `undefined` if the next segment may continue it.
+ */
 async function scanSegment(
   file: WalFile,
   state: LogState,
@@ -120,7 +124,7 @@ async function scanSegment(
   state.unsyncedFrom = 0;
   state.place = await scanGroups(file, size, { ...from, offset: segmentHeaderBytes }, false, (group) => {
     if (!state.add(group))
-      throw new WalDamaged(name, group.place.offset, "entries are missing before this group");
+      throw new WalDamaged(name, group.place.offset, "log entries are missing before this position");
     return true;
   });
   return inspectTrailingData(file, state, identity, name, size, state.place.offset, undefined);

@@ -1,4 +1,7 @@
-/** Resets: what they leave, and that a crash at any call leaves either the old log or the new one. */
+/**
+ * Tests resetting the write-ahead log (emptying it after a snapshot), including crashes at every file operation of a
+ * reset.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -17,7 +20,7 @@ import { check, entry, open, reset, write, writeOf } from "./model.test-support.
 import { segmentName } from "./segment-format.ts";
 import { listSegments } from "./segments.ts";
 
-test("a reset empties the log after its base, in order with the writes around it", async () => {
+test("a reset empties the log, and completes after the writes queued before it and before those queued after it", async () => {
   const { files, model } = await fixture(1);
   const { wal } = await open(files, dir, segmentBytes);
   const order: string[] = [];
@@ -69,7 +72,7 @@ test("a log can be reset repeatedly, even to an earlier index and without writes
   await wal.close();
 });
 
-test("a crash at any file operation of a reset leaves the old log or the new one, with a term and vote that were written", async () => {
+test("after a crash at any file operation of a reset, the log is either the old or the new one, with a valid term and vote", async () => {
   const outcomes = { old: 0, new: 0, written: 0 };
   for (let seed = 1; seed <= 2; seed++) {
     const { files, image, model } = await fixture(seed, 22 + seed);
@@ -106,7 +109,7 @@ test("a crash at any file operation of a reset leaves the old log or the new one
   assert.ok(outcomes.old > 10 && outcomes.new > 5 && outcomes.written >= 2, JSON.stringify(outcomes));
 });
 
-test("corruption in the groups that a reset wrote is reported as damage, not cut as a torn tail", async () => {
+test("corruption in the last write of a log reset is reported as damage, not cut off as a torn tail", async () => {
   const { files, model } = await fixture(1);
   const { wal } = await open(files, dir, segmentBytes);
   await reset(wal, model, model.lastIndex + 5, 60, 2);
@@ -120,7 +123,7 @@ test("corruption in the groups that a reset wrote is reported as damage, not cut
   await assert.rejects(open(files, dir, segmentBytes), WalDamaged);
 });
 
-test("a reset to a later term adopts that term, without a vote", async () => {
+test("resetting the log to a snapshot of a later term stores that term, with no vote", async () => {
   const { files } = await fixture(1);
   const { wal } = await open(files, dir, segmentBytes);
   const base = { index: logIndex(300), term: term(44) };

@@ -1,4 +1,7 @@
-/** Reads groups in order and checks their chain of checksums, at a start and to read old entries. */
+/**
+ * Reads the groups (batches of records) of a segment in order, and verifies their chained checksums. Used at startup,
+ * and to read old entries.
+ */
 import { crc32 } from "node:zlib";
 import { type LogIndex, logIndex, replicaId, type Term, term } from "../../lib/units.ts";
 import type { HardState } from "../raft/effect.ts";
@@ -17,18 +20,24 @@ import {
   viewOf,
 } from "./segment-format.ts";
 
-/** The chunk size for reading: for whole logs at a start, and for parts of the log later. */
+/**
+ * How many bytes to read at a time when scanning a whole log. The smaller size below is for reading a few entries,
+ * whose buffers are kept.
+ */
 const scanChunkBytes = 1024 * 1024;
 const keptChunkBytes = 320 * 1024;
 
-/** A position in a segment and in the chain. */
+/**
+ * Where a group (batch of records) begins: its offset in the segment file, its sequence number, and the checksum of the
+ * group before it.
+ */
 export interface GroupPosition extends ChainPoint {
   readonly offset: number;
 }
 
 /**
- * A group with valid checksums. It is a view of the read buffer, valid until the next group is read unless
- * the scan keeps its buffers.
+ * A group (batch of records) whose checksums are valid. It is a view of the read buffer, so it is valid only until the
+ * next group is read, unless `scanGroups` was called with `keep`.
  */
 export interface ScannedGroup {
   readonly bytes: Uint8Array;
@@ -38,7 +47,7 @@ export interface ScannedGroup {
   readonly length: number;
   readonly firstIndex: number;
   readonly entries: number;
-  /** The group's position in the file and in the chain. */
+  /** The group's offset in the file, its sequence number, and the checksum of the group before it. */
   readonly place: GroupPosition;
 }
 
@@ -65,7 +74,9 @@ function forEachEntry(
   }
 }
 
-/** The entries [from, to]. Payloads are views of the group's bytes. */
+/**
+ * Returns the group's entries with indexes in [from, to]. Their payloads are views of the group's buffer, not copies.
+ */
 export function entriesOf(group: ScannedGroup, from: LogIndex, to: LogIndex): Entry[] {
   const entries: Entry[] = [];
   forEachEntry(group, (index, ofTerm, offset, length, kind) => {
@@ -93,8 +104,8 @@ export function membershipsOf(group: ScannedGroup): readonly ScannedMembership[]
 }
 
 /**
- * Calls `run` for each entry whose term differs from that of the entry before it. `before`: the term before
- * the first entry.
+ * Calls `run` for each entry of the group whose term differs from the previous entry's. `before` is the term of the
+ * entry that precedes the group.
  */
 export function forEachTermRun(
   group: ScannedGroup,
@@ -110,8 +121,9 @@ export function forEachTermRun(
 }
 
 /**
- * Reads groups from `from` on until one is invalid, the file ends, or `each` returns false. Returns the
- * position after the last valid group. `keep`: groups stay valid, because no buffer is reused.
+ * Calls `each` with the groups of a segment, starting at the position `from`, until one is invalid, the file ends, or
+ * `each` returns false. Returns the position after the last valid group. With `keep`, no buffer is reused, so the
+ * caller may keep the groups.
  */
 export async function scanGroups(
   file: WalFile,
@@ -126,7 +138,7 @@ export async function scanGroups(
   let at = 0;
   let { offset, sequence, chain } = from;
 
-  /** Ensure that `needed` bytes from `at` on are in the buffer. Returns false if the file ends before. */
+  /** Refills the buffer so that it holds at least `needed` unread bytes. Returns false if the file is too short. */
   const fill = async (needed: number): Promise<boolean> => {
     if (offset + needed > size) return false;
     const rest = bytes.subarray(at, have);

@@ -26,7 +26,7 @@ import { crc32 } from "node:zlib";
 import { hash128 } from "../../lib/hash128.ts";
 import type { ReplicaId } from "../../lib/units.ts";
 
-/** The replica whose log it is. A directory is never opened for another replica. */
+/** Identifies the replica that a log belongs to. A log directory is never opened for another replica. */
 export interface WalIdentity {
   readonly cluster: string;
   readonly replica: ReplicaId;
@@ -36,12 +36,15 @@ export const formatVersion = 2;
 export const segmentHeaderBytes = 64;
 export const groupHeaderBytes = 48;
 export const entryHeaderBytes = 12;
-/** Groups begin at multiples of this, which makes it fast to search for them. */
+/**
+ * Groups (batches of records) begin at offsets that are multiples of this, which makes searching for their headers
+ * fast.
+ */
 export const groupAlignment = 8;
-/** Set in an entry's length if the payload is a list of members. */
+/** This bit of an entry's length field marks a membership entry. */
 export const membershipBit = 0x8000_0000;
 
-/** "BZG1" and "BZS1" in the file. */
+/** The magic numbers of group headers and segment headers. In the file they read "BZG1" and "BZS1". */
 export const groupMagic = 0x3147_5a42;
 const segmentMagic = 0x3153_5a42;
 
@@ -74,8 +77,8 @@ export function viewOf(bytes: Uint8Array): DataView {
 }
 
 /**
- * The initial value of this log's checksums. Data of another log, or data that a client sent to look like a
- * group, does not match unless its author knew the cluster's name.
+ * The seed of this log's checksums. Because of it, data from another log, or a payload that a client crafted to look
+ * like log records, fails the checksum unless its author knew the cluster's name.
  */
 export function checksumSeedOf(identity: WalIdentity): number {
   return crc32(`${identity.cluster}/${identity.replica}`);
@@ -91,7 +94,10 @@ export function segmentNumber(name: string): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
-/** The state of the chain: the sequence number of the next group, and the initial value of its checksum. */
+/**
+ * A point in the chain of checksums: the next group's sequence number, and the previous group's checksum, which seeds
+ * the next one.
+ */
 export interface ChainPoint {
   readonly sequence: number;
   readonly chain: number;
@@ -118,7 +124,7 @@ export function writeSegmentHeader(
   view.setUint32(0, crc32(bytes.subarray(4, segmentHeaderBytes)), true);
 }
 
-/** Decodes a segment header. `undefined` if it is not that of this log's segment `number`. */
+/** Decodes a segment header. Returns `undefined` if it is not the valid header of this log's segment `number`. */
 export function readSegmentHeader(
   bytes: Uint8Array,
   identity: WalIdentity,

@@ -4,37 +4,40 @@ import { segmentHeaderBytes } from "./segment-format.ts";
 
 export interface SegmentUsage {
   readonly number: number;
-  /** The number of durable groups in the segment, and their size. */
+  /** The number of groups (durable writes) in the segment. The next field is their total size. */
   groups: number;
   bytes: number;
-  /** The index of the entry written first, and the lowest index, among all entries that were ever valid in the segment. */
+  /**
+   * The index of the first entry that was written to this segment. The next field is the lowest index that was ever
+   * written to it. Both include entries that were overwritten later.
+   */
   first: number | undefined;
   lowest: number;
 }
 
-/** A position in the log. */
+/** A byte position in the log's segment files. */
 export interface LogPosition {
   readonly segment: number;
   readonly offset: number;
 }
 
 /**
- * The newest segment with which the log can begin; `undefined` if nothing can be deleted. `index` is the last
- * entry that is then removed. It is at most `through`, and all entries after it are in the remaining
- * segments.
+ * Chooses how far the log can be compacted. Returns the newest segment that can become the log's first one, or
+ * `undefined` if nothing can be deleted. The returned `index` is the last entry that is then removed. It is at most
+ * `through`, and all entries after it are in the remaining segments.
  *
- * Whole segments can be deleted although later entries may have replaced some of theirs. Let m be the lowest
- * index of any entry in the remaining segments, whether replaced or not. When that entry was written, it
- * replaced all entries from m on. So the deleted segments contain no valid entry from m on, and the remaining
- * ones contain no entry below m. Valid entries up to m − 1 are removed, and those from m on stay; nothing
- * else must be checked. Entries up to `through` are committed and never replaced, so this remains true.
+ * Whole segments can be deleted although later entries may have replaced some of theirs. Let m be the lowest index of
+ * any entry in the remaining segments, whether replaced or not. When that entry was written, it replaced all entries
+ * from m on. So the deleted segments contain no valid entry from m on, and the remaining ones contain no entry below m.
+ * Valid entries up to m − 1 are removed, and those from m on stay; nothing else must be checked. Entries up to
+ * `through` are committed and never replaced, so this remains true.
  *
- * A segment can be the first only if the entry written first from there on is the one at m. Then every group,
- * read in order, continues the log, as it does in a complete log.
+ * The first entry written to the remaining segments must be the one at m. Then every group (write), read in order,
+ * continues the log, as it does in a complete log.
  *
- * At least two groups remain. Cutting a torn tail removes the last group, and the term and vote must survive
- * that; the last two groups always contain them (group-queue.ts). At least `keptBytes` of groups before
- * `mark` also remain, for followers that were disconnected.
+ * At least two groups remain. Cutting a torn tail removes the last group, and the term and vote must survive that; the
+ * last two groups always contain them (group-queue.ts). At least `keptBytes` before the position `mark` also remain,
+ * for followers that were disconnected.
  */
 export function chooseFirstSegment(
   segments: readonly SegmentUsage[],
@@ -61,7 +64,7 @@ export function chooseFirstSegment(
   return undefined;
 }
 
-/** The segments that contain durable groups, in order. */
+/** The segment files that contain durable data, in order, with their sizes and entry indexes. */
 export class SegmentList {
   #list: SegmentUsage[] = [];
   #bytes = 0;
@@ -95,7 +98,7 @@ export class SegmentList {
     this.#bytes = this.#list.reduce((sum, segment) => sum + segment.bytes, 0);
   }
 
-  /** Marks the entries of all segments as invalid. */
+  /** Records that no segment contains valid entries any more, after a log reset. */
   forgetEntries(): void {
     for (const segment of this.#list) {
       segment.first = undefined;
@@ -103,7 +106,10 @@ export class SegmentList {
     }
   }
 
-  /** The segment that contains the second-to-last group; the first segment if there are fewer than two groups. */
+  /**
+   * The number of the segment that contains the second-to-last group (write), or of the first segment if there are
+   * fewer than two groups.
+   */
   get withLastTwoGroups(): number | undefined {
     let groups = 0;
     for (let i = this.#list.length - 1; i >= 0; i--) {

@@ -1,6 +1,6 @@
 /**
- * Inspects the data after the last valid group of a segment. Preallocated space is all zeros. Other data is
- * either a torn group or damage: it is damage if a valid group *follows* the invalid one.
+ * Inspects the data after the last valid group (write) of a segment. Preallocated space is all zeros. Any other data is
+ * a torn write, or damage if a valid group *follows* it.
  */
 import { crc32 } from "node:zlib";
 import type { WalFile } from "./files.ts";
@@ -17,14 +17,18 @@ const chunkBytes = 1024 * 1024;
 const zeros = new Uint8Array(chunkBytes);
 
 export interface SegmentTail {
-  /** The end of the last byte that is not zero; `undefined` if all are zero. */
+  /** The offset after the last non-zero byte, or `undefined` if all inspected bytes are zero. */
   readonly usedTo: number | undefined;
-  /** The offset of a group with a sequence number above `sequence`. */
+  /**
+   * The offset of a valid group header with a later sequence number than expected, if one was found. That means damage,
+   * not a torn write.
+   */
   readonly laterGroup: number | undefined;
 }
 
 /**
- * Inspects the bytes [from, size) without changing them. `sequence`: the sequence number expected at `from`.
+ * Inspects a segment from the offset `from` to its end, without changing it. `sequence` is the sequence number of the
+ * group that was expected at `from`.
  */
 export async function inspectTail(
   file: WalFile,
@@ -53,8 +57,8 @@ export async function inspectTail(
 }
 
 /**
- * The offset in `bytes` of a valid group header whose sequence number is later, and plausible for its
- * position.
+ * Searches `bytes` for a valid group header whose sequence number is above `sequence`, and returns its offset. The
+ * number must be plausible: the skipped groups must fit into the data before the header.
  */
 function findGroup(bytes: Uint8Array, before: number, sequence: number, seed: number): number | undefined {
   const view = viewOf(bytes);

@@ -72,13 +72,13 @@ export async function createFirstSegment(
 export interface Segment {
   readonly number: number;
   readonly file: WalFile;
-  /** The size of the segment's file, which writes must not exceed. */
+  /** The preallocated size of the file. Writes must stay within it. */
   readonly bytes: number;
 }
 
 /**
- * Prepares the next segment. If the disk is full, it deletes the unfinished file and tries again later. This is
- * safe, because a prepared segment contains no data until it is taken.
+ * Preallocates the next segment file in the background. If the disk is full, it deletes the unfinished file and tries
+ * again later. That is safe, because the file contains no data until the writer takes it.
  */
 export class SegmentSupply {
   readonly #directory: LogDirectory;
@@ -105,13 +105,14 @@ export class SegmentSupply {
     this.#fullChanged = fullChanged;
   }
 
-  /** Whether the disk was full at the last attempt to prepare a segment. */
+  /** Whether the disk was full at the last attempt to preallocate a segment. */
   get full(): boolean {
     return this.#full;
   }
 
   /**
-   * Begin to prepare segment `number` with space for `atLeast` bytes, unless one is already being prepared.
+   * Starts preallocating the segment `number`, with a size of at least `atLeast` bytes. Does nothing if a next segment
+   * is already being prepared.
    */
   prepare(number: number, atLeast = 0): void {
     if (this.#next !== undefined || this.#closed) return;
@@ -121,8 +122,8 @@ export class SegmentSupply {
   }
 
   /**
-   * Returns segment `number` with space for `atLeast` bytes once it is ready, however long the disk is full.
-   * `undefined` if the log is closed before.
+   * Waits until the segment `number` is preallocated with at least `atLeast` bytes, and returns it. On a full disk it
+   * keeps waiting. Returns `undefined` if the log is closed first.
    */
   async take(number: number, atLeast: number): Promise<Segment | undefined> {
     for (;;) {
@@ -136,7 +137,7 @@ export class SegmentSupply {
     }
   }
 
-  /** An unfinished segment remains; the next start completes it. */
+  /** Stops preallocating. An unfinished segment file stays on disk, and is completed after the next start. */
   async close(): Promise<void> {
     this.#closed = true;
     try {
@@ -154,7 +155,8 @@ export class SegmentSupply {
       this.#setFull(false);
     };
     await this.#space.retry(create, async () => {
-      // Free the space for others. After a failed sync, the content of the file is unknown anyway.
+      // Delete the unfinished segment, so that other files can use the space. After a failed sync, its content is
+      // unknown anyway.
       await this.#directory.remove(segmentName(number));
       await this.#directory.sync();
       this.#setFull(true);
@@ -182,7 +184,10 @@ export class SegmentSupply {
     }
   }
 
-  /** Check first, instead of filling the disk completely and making other processes fail. */
+  /**
+   * Throws ENOSPC if the disk lacks space for `bytes` plus a reserve. Checking in advance avoids filling the disk
+   * completely, which would make other processes fail.
+   */
   async #checkFreeSpace(bytes: number): Promise<void> {
     const free = await this.#directory.files.freeBytes(this.#directory.path);
     if (free < bytes + walLimits.reservedFreeBytes) {

@@ -1,4 +1,4 @@
-/** A lost log is quarantined, and replaced by an empty one whose replica is recovering. */
+/** Tests that a damaged log is quarantined, and replaced by an empty one that is marked as recovering. */
 import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -24,7 +24,7 @@ const base = { index: logIndex(40), term: term(3) };
 const wallClockMs = 1_700_000_000_000;
 const random = seededRandom(1);
 
-/** The files of a damaged log. */
+/** Creates a simulated disk with a log whose first segment has a flipped bit. */
 async function damaged(seed: number): Promise<CrashFiles> {
   const files = new CrashFiles(seededRandom(seed));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
@@ -38,7 +38,9 @@ async function damaged(seed: number): Promise<CrashFiles> {
   return files;
 }
 
-/** What a start does if the log is missing or damaged. */
+/**
+ * Imitates a replica's startup: if the log is missing or damaged, quarantines it and creates an empty, recovering one.
+ */
 async function begin(files: CrashFiles): Promise<void> {
   try {
     if (await isFormatted(new LogDirectory(dir, files))) {
@@ -53,7 +55,10 @@ async function begin(files: CrashFiles): Promise<void> {
   await formatRecovering(new LogDirectory(dir, files), identity, base, { random, segmentBytes, wallClockMs });
 }
 
-/** Expects an empty log that continues after the base, belongs to a recovering replica, and can be used. */
+/**
+ * Asserts that the log is empty, continues after `base`, accepts writes, and stays marked as recovering until
+ * `clearRecovering`.
+ */
 async function expectRecovering(files: CrashFiles): Promise<void> {
   const first = await open(files, dir, segmentBytes);
   const model = new LogModel();
@@ -74,7 +79,7 @@ async function expectRecovering(files: CrashFiles): Promise<void> {
   await third.wal.close();
 }
 
-test("every damaged log is kept under a name of its own", async () => {
+test("each quarantined log is moved unchanged to a new numbered directory", async () => {
   const files = await damaged(1);
   const whole = files.image();
   assert.equal(await setAside(new LogDirectory(dir, files)), `${dir}.set-aside-1`);
@@ -97,13 +102,13 @@ test("a quarantined log stays quarantined after a power failure", async () => {
   }
 });
 
-test("the log of a recovering replica continues after the base, with higher incarnations than before", async () => {
+test("a damaged log is replaced by an empty one that is marked as recovering and has a higher incarnation number", async () => {
   const files = await damaged(1);
   await begin(files);
   await expectRecovering(files);
 });
 
-test("incarnations continue above those of quarantined logs if the wall clock was set back", async () => {
+test("a replacement log's incarnation number is above those of the quarantined logs, even if the clock was set back", async () => {
   const files = await damaged(1);
   await begin(files);
   const before = await nextIncarnation(new LogDirectory(dir, files));
@@ -120,7 +125,7 @@ test("incarnations continue above those of quarantined logs if the wall clock wa
   );
 });
 
-test("an existing log is never replaced by an empty one", async () => {
+test("formatRecovering refuses a directory that still contains a log, even one without format.json", async () => {
   const files = await damaged(1);
   const image = files.image();
   const again = () =>
@@ -133,7 +138,7 @@ test("an existing log is never replaced by an empty one", async () => {
   await expectRecovering(files);
 });
 
-test("the next start completes a quarantine and reformat that a crash interrupted at any point", async () => {
+test("if a crash interrupts quarantining and replacing a damaged log, the next start completes it", async () => {
   let deaths = 0;
   for (let seed = 1; seed <= byDepth(1, 4); seed++) {
     const files = await damaged(seed);
@@ -163,7 +168,7 @@ test("the next start completes a quarantine and reformat that a crash interrupte
   assert.ok(deaths > byDepth(15, 60), `${deaths} starts died`);
 });
 
-test("a crash while the recovering mark is removed leaves the log unchanged, with or without the mark", async () => {
+test("after a crash during clearRecovering, the log is intact, and is marked either as recovering or as recovered", async () => {
   const files = await damaged(1);
   await begin(files);
   const image = files.image();

@@ -1,10 +1,10 @@
 /**
- * Handles a lost or damaged log. Its remaining files are quarantined: renamed instead of deleted, so that they can be
- * examined, and an empty log is created that is marked as *recovering*. The replica may have voted and acknowledged
- * entries before, so it does not vote and is not counted until it has recovered from its peers.
+ * Handles a lost or damaged log. Its remaining files are quarantined (renamed instead of deleted, so that they can be
+ * examined). Then an empty log is created and marked as *recovering*. The replica may have voted and acknowledged
+ * entries before, so it neither votes nor counts towards majorities until it has recovered from its peers.
  *
- * A crash during this leaves an unformatted directory. The next start repeats both steps. An interrupted format leaves
- * nothing worth quarantining.
+ * A crash in between leaves an unformatted directory, and the next start repeats both steps. An interrupted formatting
+ * leaves nothing worth quarantining.
  */
 import type { Random } from "../../lib/random.ts";
 import type { LogBase } from "../raft/log-view.ts";
@@ -16,8 +16,8 @@ import type { WalIdentity } from "./segment-format.ts";
 import { defaultSegmentBytes } from "./segments.ts";
 
 /**
- * Renames the log's directory. Returns its new path, which is durable; `undefined` if the directory contains
- * nothing of a log.
+ * Quarantines a log by durably renaming its directory. Returns the new path, or `undefined` if the directory contains
+ * no log data.
  */
 export async function setAside(directory: LogDirectory): Promise<string | undefined> {
   if (!(await isFormatted(directory)) && (await segmentWithGroups(directory)) === undefined) return undefined;
@@ -40,11 +40,11 @@ async function usedQuarantineNumbers(directory: LogDirectory): Promise<readonly 
 }
 
 /**
- * Make `directory` an empty log for a replica that has lost its own and must recover. The log continues after `base`,
- * the last entry in the replica's store, if there is any. Incarnation numbers continue from the wall clock or, if the
- * clock was set back, above those of the logs that were quarantined (incarnation.ts).
+ * Creates an empty log, marked as recovering, for a replica that has lost its log. The new log continues after `base`,
+ * the last entry in the replica's store. Its incarnation number is derived from the wall clock or, if the clock was set
+ * back, chosen above those of the quarantined logs (incarnation.ts).
  *
- * Durable when it resolves. Throws `OperatingFailure("wrong-data")` if the directory already contains a log.
+ * Resolves when the log is durable. Throws `OperatingFailure("wrong-data")` if the directory already contains a log.
  */
 export async function formatRecovering(
   directory: LogDirectory,

@@ -11,13 +11,13 @@ import type { MembershipRun } from "../raft/membership-history.ts";
 import type { Entry } from "../raft/message.ts";
 import type { RetryTimer } from "./disk-full.ts";
 
-/** A write. Its entries replace all stored entries from the first one's index on. */
+/** One write to the log. Its entries overwrite any stored entries at the first one's index or later. */
 export interface WalWrite {
   readonly hardState?: HardState;
   readonly entries: readonly Entry[];
 }
 
-/** A torn tail that was overwritten: `bytes` bytes from `offset` on. */
+/** Describes a torn last write that was zeroed at startup: `bytes` bytes at `offset` in the file `segment`. */
 export interface TailCut {
   readonly segment: string;
   readonly offset: number;
@@ -25,33 +25,33 @@ export interface TailCut {
 }
 
 export interface RecoveredLog {
-  /** The stored term and vote. The term is at least that of the base, even if no vote was ever written. */
+  /** The stored term and vote. The term is at least `base.term`, even if no vote was ever written. */
   readonly hardState: HardState;
-  /** The entry before the first one. */
+  /** The last entry that was compacted away. The log continues after it. */
   readonly base: LogBase;
   /** The index of the first entry, which is `base.index` + 1. */
   readonly firstIndex: LogIndex;
   /** The index of the last entry, or `firstIndex` − 1 if there are no entries. */
   readonly lastIndex: LogIndex;
-  /** The runs of terms in ascending order, covering all entries from `firstIndex` to `lastIndex`. */
+  /** The terms of all entries from `firstIndex` to `lastIndex`, run-length encoded in ascending order. */
   readonly terms: readonly TermRun[];
-  /** The members as of the base, and all membership entries. */
+  /** The membership at the log's start, followed by that of each membership entry. */
   readonly memberships: readonly MembershipRun[];
   /**
-   * The membership entry with the highest term that is still visible on disk, even if it was replaced since;
-   * index 0 if there is none.
+   * The membership entry with the highest term that was found in the files, even if a later write has overwritten it.
+   * Its index is 0 if there is none.
    */
   readonly newestMembership: EntryId;
-  /** The newest entries, whose payloads and memory overhead are at most `tailBytes` together. */
+  /** The newest entries, as many as fit into `tailBytes` of memory. */
   readonly tail: readonly Entry[];
   /**
-   * Set if a torn tail was cut, which may have contained an acknowledged write: at this start, or at an
-   * earlier one without a `clearCut` since.
+   * Set if a torn last write, which may have been acknowledged, was cut off. It stays set at later starts until
+   * `clearCut` is called.
    */
   readonly cut: TailCut | undefined;
   /**
-   * The log was created for a replica that had lost its own, and `clearRecovering` has not been called
-   * since. The replica must neither vote nor be counted.
+   * True if this log replaces a lost one, and `clearRecovering` has not been called since. The replica must then
+   * neither vote nor count towards a majority.
    */
   readonly recovering: boolean;
 }
@@ -59,57 +59,60 @@ export interface RecoveredLog {
 export interface WalOptions {
   readonly tailBytes: number;
   readonly segmentBytes?: number;
-  /** `compact` keeps at least this many bytes of groups before the index that it is given. Default: 0. */
+  /**
+   * When compacting up to an index, `compact` still keeps at least this many bytes of the log before that index. The
+   * default is 0.
+   */
   readonly keptBytes?: number;
   /**
-   * Called once, when a write or sync has failed. Log the error and exit. No further write is reported as
-   * done.
+   * Called once, when a write or sync has failed. The handler should log the error and exit. No further write is
+   * acknowledged.
    */
   readonly onFatal: (error: OperatingFailure) => void;
-  /** Called whenever `hasRoom` changes, but never within another call. */
+  /** Called asynchronously whenever `hasRoom` changes, that is, when the disk becomes full or has space again. */
   readonly onRoom?: (room: boolean) => void;
-  /** When to try again on a full disk. Default: after a second. */
+  /** Schedules the next attempt after the disk was found full. The default waits one second. */
   readonly retryLater?: RetryTimer | undefined;
 }
 
 export interface WalStats {
   readonly firstIndex: LogIndex;
-  /** The size of the remaining groups, including headers and replaced entries. */
+  /** The size of the log's data in bytes, including headers and overwritten entries. */
   readonly bytes: number;
   /** The number of segments in use. */
   readonly segments: number;
-  /** The number of groups written since the log was opened. */
+  /** The number of durable disk writes (group commits) since the log was opened. */
   readonly syncs: number;
-  /** How long the disk took to write each group. */
+  /** A histogram of the latencies of those disk writes. */
   readonly writes: DurationCounts;
 }
 
 export const walLimits = {
-  /** A group of this size accepts no further write. A single write may be larger. */
+  /** Once a group commit has reached this size, further writes go into the next one. A single write may be larger. */
   groupBytes: 4 * 1024 * 1024,
   /**
    * Limit for the bytes that wait to be written. Callers limit uncommitted entries, so exceeding it is a
    * programming error.
    */
   waitingBytes: 2 * logLimits.uncommittedBytes,
-  /** The next segment is prepared once this fraction of the current one is used. */
+  /** The next segment file is preallocated once this fraction of the current one is used. */
   prepareNextAt: 1 / 8,
   /**
-   * On a full disk, entries are refused when less than this fraction of the segment, or less than `reserveBytesMin`,
-   * would remain after an entry of the largest size. The rest is reserved for terms and votes.
+   * On a full disk, this fraction of the current segment (but at least `reserveBytesMin`) is kept in reserve for terms
+   * and votes. New entries are refused once an entry of the maximum size would cut into the reserve.
    */
   reservePart: 1 / 4,
   reserveBytesMin: 256 * 1024,
   /** The part of the reserve that only terms and votes may use: enough for many elections. */
   votesBytes: 16 * 1024,
-  /** The payload of an entry and everything written with it. */
+  /** The most disk space that one entry can take: its maximum payload, plus headers. */
   largestWriteBytes: logLimits.entryBytes + 4 * 1024,
   /**
-   * A segment is prepared only if this much more space is free, for the small records that starts and
-   * compaction write.
+   * A segment is preallocated only if this much disk space stays free afterwards, for the small metadata files that
+   * startup and compaction write.
    */
   reservedFreeBytes: 1024 * 1024,
-  /** How many buffers are kept for reuse, and their maximum size. */
+  /** How many write buffers are kept for reuse. The next field is their maximum size. */
   spareGroups: 2,
   spareGroupBytes: 1024 * 1024,
 } as const;

@@ -37,7 +37,7 @@ async function withFolder(use: (dir: string) => Promise<void>): Promise<void> {
   }
 }
 
-test("on a real disk, every write is found again after a restart at any point", async () => {
+test("on a real disk, the log keeps all entries when it is closed and reopened after every write", async () => {
   await withFolder(async (folder) => {
     const path = join(folder, "wal");
     await WriteAheadLog.format(new LogDirectory(path), identity, { segmentBytes: 4_096 });
@@ -59,7 +59,7 @@ test("on a real disk, every write is found again after a restart at any point", 
   });
 });
 
-test("random writes, truncations, compactions, resets and restarts match a plain list", async () => {
+test("after random writes, truncations, compactions, resets and restarts, the log matches a plain array of entries", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(steps, { maxLength: 40 }), async (list) => {
       const files = new CrashFiles(seededRandom(1));
@@ -94,7 +94,7 @@ async function readable(wal: WriteAheadLog, from: number, maxBytes: number): Pro
   return read;
 }
 
-test("writes of one event loop turn share a group, and are reported in order", async () => {
+test("writes issued in the same event loop turn share one disk sync, and are acknowledged in order", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 65_536 });
   const { wal } = await open(files, dir, 65_536);
@@ -116,7 +116,7 @@ test("writes of one event loop turn share a group, and are reported in order", a
   await wal.close();
 });
 
-test("a queued write hides the entries that it replaces, and its own entries are readable only once durable", async () => {
+test("while a write that overwrites entries is pending, neither the old nor the new entries can be read", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 65_536 });
   const { wal } = await open(files, dir, 65_536);
@@ -139,7 +139,7 @@ test("a queued write hides the entries that it replaces, and its own entries are
   await wal.close();
 });
 
-test("entries that become durable after a write that replaces them was queued are never read", async () => {
+test("entries cannot be read after they become durable if a queued write already overwrites them", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 65_536 });
   const { wal } = await open(files, dir, 65_536);
@@ -170,7 +170,7 @@ test("a single write that is larger than a segment is stored completely", async 
   await second.wal.close();
 });
 
-test("the recovered in-memory tail has the newest entries that fit its size limit, possibly none", async () => {
+test("opening a log loads as many of the newest entries into memory as fit into tailBytes", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
   const model = new LogModel();
@@ -195,7 +195,7 @@ test("the recovered in-memory tail has the newest entries that fit its size limi
   }
 });
 
-test("a write that leaves a gap and a write after close are programming errors", async () => {
+test("a write fails an assertion if it leaves a gap in the indexes, or if the log is closed", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
   const { wal } = await open(files, dir, 2_048);
@@ -208,7 +208,7 @@ test("a write that leaves a gap and a write after close are programming errors",
   assert.throws(() => another.write({ entries: apart }, () => {}), /consecutive/);
 });
 
-test("close waits for pending writes", async () => {
+test("closing the write-ahead log waits for all pending writes", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
   const { wal } = await open(files, dir, 2_048);
@@ -219,7 +219,7 @@ test("close waits for pending writes", async () => {
 });
 
 for (const operation of ["pwrite", "fdatasync"] as const) {
-  test(`a failed ${operation} is fatal: it is reported once and nothing is acknowledged any more`, async () => {
+  test(`a failed ${operation} is reported once as fatal, and no later write is acknowledged`, async () => {
     const files = new CrashFiles(seededRandom(1));
     await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 65_536 });
     const fatal: { code: string }[] = [];
@@ -249,7 +249,7 @@ for (const operation of ["pwrite", "fdatasync"] as const) {
   });
 }
 
-test("a disk that fails while the next segment is prepared is reported as a storage failure", async () => {
+test("an I/O error while preallocating the next segment is reported as a fatal storage failure", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 4_096 });
   const heard = Promise.withResolvers<string>();
@@ -264,7 +264,7 @@ test("a disk that fails while the next segment is prepared is reported as a stor
   await wal.close();
 });
 
-test("a directory without a format record, or of another replica, cluster or version, is refused", async () => {
+test("opening a log directory fails if it is unformatted, or belongs to another replica, cluster or format version", async () => {
   const files = new CrashFiles(seededRandom(1));
   const refusal = (who: typeof identity) =>
     assert.rejects(open(files, dir, 2_048, who), { code: "wrong-data" });
@@ -281,7 +281,7 @@ test("a directory without a format record, or of another replica, cluster or ver
   await refusal(identity);
 });
 
-test("an interrupted format can be repeated, but never overwrites entries", async () => {
+test("formatting a log directory can be repeated after a crash, but is refused if the directory contains entries", async () => {
   for (let calls = 0; ; calls++) {
     const files = new CrashFiles(seededRandom(calls));
     const died = files.dieAfter(calls);
@@ -304,7 +304,7 @@ test("an interrupted format can be repeated, but never overwrites entries", asyn
   }
 });
 
-test("a write of only the hard state is durable too", async () => {
+test("a write of only the term and vote survives a power failure", async () => {
   const files = new CrashFiles(seededRandom(1));
   await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes: 2_048 });
   const { wal } = await open(files, dir, 2_048);

@@ -43,7 +43,10 @@ export type { WalIdentity } from "./segment-format.ts";
 export type { RecoveredLog, WalOptions, WalStats, WalWrite } from "./wal-types.ts";
 
 export class WriteAheadLog {
-  /** Waits for free disk space, for the log and for the records beside it. It is closed together with the log. */
+  /**
+   * Retries operations while the disk is full, for the log and for the small files beside it. It is closed together
+   * with the log.
+   */
   readonly space: DiskSpaceWaiter;
   readonly #directory: LogDirectory;
   readonly #options: WalOptions;
@@ -53,7 +56,7 @@ export class WriteAheadLog {
   readonly #writer: GroupWriter;
   readonly #compactor: Compactor;
 
-  /** The log's base as of the newest write or reset, durable or not. */
+  /** The index after which the log begins, including a reset that is queued but not durable yet. */
   #baseIndex: LogIndex;
   #lastIndex: LogIndex;
   #state: "open" | "closed" | "failed" = "open";
@@ -97,9 +100,11 @@ export class WriteAheadLog {
   }
 
   /**
-   * Make the directory the empty log of this replica. `members`: the bootstrap members of a new group. Without them the
-   * replica joins an existing group, and learns the members from its leader. `base`: the entry after which
-   * the bootstrap members' logs begin. Throws `OperatingFailure("wrong-data")` if the directory already contains a log.
+   * Initializes the directory as this replica's empty log. Throws `OperatingFailure("wrong-data")` if it already
+   * contains a log.
+   *
+   * For a new Raft group, pass its first `members`, and optionally `base`, the entry after which their logs begin.
+   * Without `members`, the replica joins an existing group, and learns the membership from its leader.
    */
   static async format(
     directory: LogDirectory,
@@ -160,22 +165,25 @@ export class WriteAheadLog {
   }
 
   /**
-   * Whether entries may be written. While it is false, the rest of the current segment is reserved for terms
-   * and votes. Entries that are written nevertheless may have to wait for disk space, and delay the votes
+   * Whether there is disk space for more entries. While this is false, the rest of the current segment is reserved for
+   * terms and votes. Entries that are written nevertheless may have to wait for disk space, and delay the votes queued
    * after them.
    */
   get hasRoom(): boolean {
     return this.#writer.hasRoom;
   }
 
-  /** Whether entries of this size, including headers, still fit and leave enough space for votes. */
+  /**
+   * Whether `bytes` of entries, including headers, can still be written on a full disk while leaving enough space for
+   * votes.
+   */
   fits(bytes: number): boolean {
     return this.#writer.fits(bytes);
   }
 
   /**
-   * Make a write durable, then call `done`. The callbacks run in the order of the writes, never within this
-   * call, and not at all after a failure. Payloads are copied before this returns.
+   * Queues a write, and calls `done` when it is durable. The callbacks run asynchronously in the order of the writes,
+   * and not at all after a failure. Payloads are copied before this returns.
    */
   write(write: WalWrite, done: () => void): void {
     if (this.#state === "failed") return;
@@ -199,13 +207,13 @@ export class WriteAheadLog {
   }
 
   /**
-   * Empty the log, so that it continues after `base`, and store `hardState`, or the base's term without a
-   * vote if that term is later. `members`: as of `base`, if no leader will send them. Resolves when this is durable.
+   * Empties the log, so that it continues after `base`, and stores `hardState`. If `base.term` is later than that, it
+   * is stored instead, with no vote. Pass `members`, the membership at `base`, if no leader will send it. Resolves when
+   * all this is durable.
    *
-   * A reset takes its turn among the writes: earlier writes are completed first, and writes after this call
-   * continue at `base.index` + 1, whether it has resolved or not. After a crash the log is either the old or
-   * the new one. The old one may already have the new term and vote; the new one always has. Waits while the
-   * disk is full. Never resolves after a failure.
+   * A reset is queued like a write: earlier writes complete first, and later ones continue at `base.index` + 1, even
+   * before the promise resolves. After a crash the log is either the old or the new one. The old one may already have
+   * the new term and vote; the new one always has. Waits while the disk is full. Never resolves after a failure.
    */
   reset(base: LogBase, hardState: HardState, members?: Membership): Promise<void> {
     return new Promise((resolve) => {
@@ -229,16 +237,18 @@ export class WriteAheadLog {
   }
 
   /**
-   * Remove entries up to `through` in whole segments, except what `keptBytes` keeps for others. The entries
-   * must be committed and no longer needed here. Returns the last entry that was removed; `undefined` if none
-   * was, also because a compaction or a reset is in progress or the disk is full. Then try again later.
-   * Throws `WalDamaged` like `read`.
+   * Deletes whole segments with entries up to `through`, but keeps `keptBytes` of them for lagging followers. The
+   * entries must be committed, and no longer needed by this replica.
+   *
+   * Returns the last removed entry, or `undefined` if nothing was removed. That also happens during another compaction
+   * or a reset, or on a full disk; the caller should try again later. Throws `WalDamaged` if it finds corrupt data.
    */
   async compact(through: LogIndex): Promise<LogBase | undefined> {
     if (this.#state !== "open" || this.#queue.resets > 0) return undefined;
     try {
       const base = await this.#compactor.compact(through);
-      // Only terms and votes were removed, or a reset has overtaken the compaction.
+      // The log's start has not moved if the deleted segments held only terms and votes, or if a reset has overtaken
+      // the compaction.
       if (base === undefined || base.index <= this.#baseIndex) return undefined;
       this.#baseIndex = base.index;
       this.#log.memberships.compact(base.index);
@@ -251,27 +261,30 @@ export class WriteAheadLog {
   }
 
   /**
-   * Reads entries from `from` on from disk: at most `maxBytes` of payload, but at least one entry. Empty if
-   * `from` is not durable yet; `undefined` if it was compacted, perhaps during this call. Throws `WalDamaged`
-   * if data that was valid at the start is no longer valid.
+   * Reads entries from disk, starting at the index `from`: as many as fit into `maxBytes` of payload, but at least one.
+   * Returns an empty list if that entry is not durable yet, and `undefined` if it was compacted, even during this call.
+   * Throws `WalDamaged` if data was corrupted since startup.
    */
   read(from: LogIndex, maxBytes: number): Promise<readonly Entry[] | undefined> {
     return readEntries(this.#directory, this.#log.index, from, maxBytes);
   }
 
-  /** Record durably that the end of the log is missing, as after cutting a torn tail, until `clearCut`. */
+  /**
+   * Durably records that the end of the log is missing. Later starts then report a torn tail, until `clearCut` is
+   * called.
+   */
   async recordCut(): Promise<TailCut> {
     const cut: TailCut = { ...this.#writer.end, bytes: 0 };
     await writeRecord(this.#directory, cutFileName, cut);
     return cut;
   }
 
-  /** The replica has caught up after a cut. Later starts no longer report it. */
+  /** Deletes the record of a torn tail, once the replica has caught up. Later starts no longer report the tail. */
   async clearCut(): Promise<void> {
     await removeRecord(this.#directory, cutFileName);
   }
 
-  /** The replica has recovered. From now on this log is like any other, durably. */
+  /** Durably removes the "recovering" mark, once the replica has recovered from the loss of its previous log. */
   async clearRecovering(): Promise<void> {
     await clearRecovering(this.#directory);
   }
@@ -294,7 +307,8 @@ export class WriteAheadLog {
         else if (later.entries > 0) this.#log.index.truncate(later.first);
       }
     }
-    // Writes after a reset belong to the new log, so they wait until it exists.
+    // If this group ends a log reset, perform the reset now. Later writes belong to the new log, so they wait for the
+    // returned promise.
     return group.base === undefined ? undefined : this.#compactor.reset(group.base, this.#writer.sequence);
   }
 

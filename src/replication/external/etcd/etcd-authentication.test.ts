@@ -18,7 +18,10 @@ async function asRoot(cluster: EtcdCluster, path: string, body: unknown): Promis
   await client.call(`/v3/auth/${path}`, body).finally(() => client.close());
 }
 
-/** The user `shop` may use the keys of the market with the default name. */
+/**
+ * Turns on etcd's authentication, with the users `root` and `shop`. `shop` may read and write the etcd keys under the
+ * default prefix `bazaar/`.
+ */
 async function enableAuthentication(cluster: EtcdCluster): Promise<void> {
   for (const user of [root, shop]) {
     await asRoot(cluster, "user/add", user);
@@ -38,7 +41,7 @@ function jwtFlags(t: TestContext): readonly string[] {
   return ["--auth-token", `jwt,priv-key=${join(directory, "key")},sign-method=ES256`];
 }
 
-test("with JWT tokens, requests keep succeeding while an operator changes authentication", {
+test("with JWT tokens, etcd requests keep succeeding while an operator enables authentication, adds a user and disables it again", {
   skip,
 }, async (t) => {
   const cluster = await startEtcd(t, 1, jwtFlags(t));
@@ -52,30 +55,33 @@ test("with JWT tokens, requests keep succeeding while an operator changes authen
   assert.equal((await engine.read())?.sequence, 2, "after it is disabled");
 });
 
-test("the driver works with an etcd that requires a password", { skip }, async (t) => {
+test("the etcd driver works with a server that requires a password", { skip }, async (t) => {
   const cluster = await startEtcd(t, 1, ["--snapshot-count", "10"]);
   const [member] = cluster.members;
   assert.ok(member);
   await enableAuthentication(cluster);
   const url = cluster.url("shop:shop-secret@");
 
-  await t.test("a refusal is reported with etcd's own message and with advice", async (t) => {
-    const refused = {
-      [cluster.url()]: /etcdserver: user name is empty; .*USER:PASSWORD@HOST/,
-      [cluster.url("shop:wrong-secret@")]: /invalid user ID or password; check .*BAZAAR_LOG_PASSWORD$/,
-      [`${url}/another`]: /etcdserver: permission denied; .*grant-permission/,
-    };
-    for (const [address, expected] of Object.entries(refused)) {
-      const engine = open(t, address);
-      const errors: unknown[] = [];
-      engine.watch(assert.ifError, (error) => errors.push(error));
-      await engine.read().catch((error) => errors.push(error));
-      await until(() => errors.length >= 3);
-      assert.equal(new Set(errors.map(String)).size, 1, "requests and watches fail with one message");
-      assert.match(String(errors[0]), expected);
-      assert.doesNotMatch(String(errors[0]), /secret/);
-    }
-  });
+  await t.test(
+    "a missing user, a wrong password or a missing permission is reported with etcd's own message and with advice",
+    async (t) => {
+      const refused = {
+        [cluster.url()]: /etcdserver: user name is empty; .*USER:PASSWORD@HOST/,
+        [cluster.url("shop:wrong-secret@")]: /invalid user ID or password; check .*BAZAAR_LOG_PASSWORD$/,
+        [`${url}/another`]: /etcdserver: permission denied; .*grant-permission/,
+      };
+      for (const [address, expected] of Object.entries(refused)) {
+        const engine = open(t, address);
+        const errors: unknown[] = [];
+        engine.watch(assert.ifError, (error) => errors.push(error));
+        await engine.read().catch((error) => errors.push(error));
+        await until(() => errors.length >= 3);
+        assert.equal(new Set(errors.map(String)).size, 1, "requests and watches fail with one message");
+        assert.match(String(errors[0]), expected);
+        assert.doesNotMatch(String(errors[0]), /secret/);
+      }
+    },
+  );
 
   await t.test("a watch resumes after etcd restarts and forgets all tokens", async (t) => {
     const [watching, writing] = [open(t, url), open(t, url)];
@@ -93,7 +99,8 @@ test("the driver works with an etcd that requires a password", { skip }, async (
         return seen > after;
       });
     await writeUntilSeen(0);
-    // After a snapshot, the member does not repeat the login from its log.
+    // Write enough to make etcd take a snapshot. Otherwise it would replay the login from its log at the restart, and
+    // know the token again.
     for (let i = 0; i <= 10; i++) await writing.putRecord("filler", "");
     await cluster.kill(member);
     cluster.startMember(member);
@@ -103,7 +110,7 @@ test("the driver works with an etcd that requires a password", { skip }, async (
   });
 
   await t.test(
-    "the driver logs in again after etcd was recreated with a log shorter than the token's index",
+    "the driver logs in again when etcd was wiped and recreated, so that requests with the old token hang",
     async (t) => {
       const [engine, writing] = [open(t, url, 500), open(t, url)];
       for (let i = 0; i < 30; i++) await writing.putRecord("filler", "");

@@ -1,4 +1,7 @@
-/** Tests the etcd client against a fake gateway, with responses that the installed etcd version may never give. */
+/**
+ * Tests the etcd client against a fake of etcd's HTTP gateway, with responses that the installed etcd version may never
+ * give.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -71,7 +74,7 @@ test("etcd's error message is extracted from every form of error response", asyn
   }
 });
 
-test("without permission to compact, chunks are still removed and each removal reports advice", async (t) => {
+test("if the etcd user may not compact, old log chunks are still deleted, and the error explains how to allow compaction", async (t) => {
   const advance = stopClock(t);
   let compaction: Reply = [403, { code: 7, message: "etcdserver: permission denied" }];
   const { host, paths } = await standIn(t, (path) => (path === "/v3/kv/compaction" ? compaction : done));
@@ -91,7 +94,7 @@ test("without permission to compact, chunks are still removed and each removal r
   assert.equal(count("compaction"), 2);
 });
 
-test("many small chunks are read per request, and fewer after a response was too large for the gateway", async (t) => {
+test("the driver reads up to 16 small log chunks per request, and falls back to 2 if etcd refuses the response as too large", async (t) => {
   const value = Buffer.from(encodeChunk(firstChunk)).toString("base64");
   const message = "grpc: received message larger than max (5243180 vs. 4194304)";
   const limits: number[] = [];
@@ -110,7 +113,7 @@ test("many small chunks are read per request, and fewer after a response was too
   assert.deepEqual(limits, [2, 16, 16, 2]);
 });
 
-test("a refused password is retried at most once a second", async (t) => {
+test("after etcd refuses the password, the client tries to log in at most once a second", async (t) => {
   const advance = stopClock(t);
   let reply: Reply = [
     400,
@@ -125,7 +128,7 @@ test("a refused password is retried at most once a second", async (t) => {
   assert.equal(await engine.read(), undefined);
 });
 
-test("requests whose token is outdated share one login", async (t) => {
+test("concurrent etcd requests that fail with an outdated auth token trigger only one new login", async (t) => {
   let outdated = 0;
   const { host, paths } = await standIn(t, (path) =>
     path === "/v3/kv/range" && outdated-- > 0

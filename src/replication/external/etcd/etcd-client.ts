@@ -1,7 +1,7 @@
 /**
- * Requests to an etcd cluster as one of its users. The gateway cannot authenticate by the name in a certificate, so the
- * user logs in with a password, and again whenever etcd no longer accepts the token: it has expired, the member has
- * restarted, or somebody has changed a user or a role.
+ * Sends authenticated requests to an etcd cluster. etcd's HTTP gateway cannot authenticate by the name in a client
+ * certificate, so this client logs in with a password. It logs in again whenever etcd no longer accepts the token: when
+ * the token has expired, the etcd server has restarted, or somebody has changed a user or a role.
  */
 import { isEtcdError } from "./etcd-error.ts";
 import { type EtcdAnswer, EtcdGateway, type GatewayOptions, type Watcher } from "./etcd-gateway.ts";
@@ -13,8 +13,8 @@ export interface EtcdOptions extends GatewayOptions {
 /** A refused password is not sent again within this time: each check costs etcd about 0.1 s of processor time. */
 const loginRetryMs = 1_000;
 /**
- * A request is tried several times, because an operator's script may change users and roles in quick succession, and
- * each change invalidates the token.
+ * How often a request is tried if its auth token is outdated. One retry is not enough: an operator's script may change
+ * users and roles in quick succession, and each change invalidates the token.
  */
 const attemptsMax = 3;
 
@@ -41,8 +41,8 @@ export class EtcdClient {
         return await this.#gateway.post(path, body, await login, watcher);
       } catch (error) {
         const isOutdated = isEtcdError(error, "stale-token", "no-user");
-        // A token contains an index of etcd's log. A restored cluster waits for that index instead of refusing the
-        // token, so a timeout also discards the token.
+        // Discard the auth token after a timeout too. A token contains an index of etcd's own log, and a cluster
+        // restored from a backup waits for that index instead of refusing the token.
         if (this.#login === login && (isOutdated || isEtcdError(error, "silent"))) this.#login = undefined;
         if (!isOutdated || left === 1) throw error;
       }
@@ -67,7 +67,8 @@ export class EtcdClient {
       const { token } = await this.#gateway.post("/v3/auth/authenticate", this.#user, undefined);
       return String(token);
     } catch (error) {
-      // This lets the hosts get their password before the operator enables authentication.
+      // Continue without a token if etcd has authentication turned off. So an operator can configure the password on
+      // all hosts first, and enable authentication afterwards.
       if (isEtcdError(error, "no-authentication")) return undefined;
       this.#loginAgainAt = performance.now() + (isEtcdError(error, "wrong-password") ? loginRetryMs : 0);
       throw error;

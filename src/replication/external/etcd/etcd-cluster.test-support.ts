@@ -120,7 +120,7 @@ export class EtcdCluster {
   }
 }
 
-/** A cluster that starts quickly, and is closed after the test. */
+/** Starts an etcd cluster with short election timeouts, so that it is ready quickly. It is closed after the test. */
 export async function startEtcd(
   t: TestContext,
   size: number,

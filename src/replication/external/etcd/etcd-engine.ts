@@ -1,7 +1,9 @@
 /**
- * The engine log on etcd. All keys begin with a prefix of the market. The record is one key, whose version etcd counts:
- * that is the record's sequence, so a transaction can compare it. A chunk's key contains its last index, so that one
- * range request finds the chunk of any entry.
+ * The driver that stores the replicated log in etcd. All of a market's etcd keys begin with the same prefix.
+ *
+ * The log record is stored under one key. etcd's version counter for that key equals the record's `sequence`, so a
+ * transaction can compare-and-swap on it. The key of a chunk (a batch of entries) contains the chunk's last index, so
+ * one range request finds the chunk of any entry.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { LogIndex } from "../../../lib/units.ts";
@@ -12,11 +14,16 @@ import { EtcdClient, type EtcdOptions } from "./etcd-client.ts";
 import { EtcdError, isEtcdError } from "./etcd-error.ts";
 
 export interface EtcdEngineOptions extends EtcdOptions {
-  /** etcd compacts its history by itself, or an operator's job does. */
+  /**
+   * Set if etcd compacts its history by itself, or an operator's job does. The driver then never requests a compaction.
+   */
   readonly compactedExternally?: boolean;
 }
 
-/** A gateway may refuse an answer of more than gRPC's default of 4 MiB, which `min` chunks never reach. */
+/**
+ * How many log chunks one read requests. etcd's gateway may refuse a response above gRPC's default limit of 4 MiB;
+ * `min` chunks always stay below it.
+ */
 const chunksPerRead = { min: 2, max: 16 } as const;
 /** If the user lacks permission to compact, the driver waits this long before it tries again. */
 const compactAgainMs = 60_000;
@@ -40,11 +47,13 @@ export class EtcdEngine implements Engine {
   readonly #prefix: string;
   readonly #compacts: boolean;
   readonly #closing = new AbortController();
-  /** The size of the largest chunk of the last read. */
+  /**
+   * The size of the largest chunk that the last read returned. It is used to estimate how many chunks to request next.
+   */
   #chunkBytes = Number.POSITIVE_INFINITY;
   #refusedCompaction: { readonly error: EtcdError; readonly at: number } | undefined;
 
-  /** All keys of this market begin with `prefix`, which ends with a slash. */
+  /** `prefix` is prepended to all etcd keys of this market, and must end with a slash. */
   constructor(options: EtcdEngineOptions, prefix: string) {
     this.#client = new EtcdClient(options);
     this.#prefix = prefix;
@@ -76,15 +85,15 @@ export class EtcdEngine implements Engine {
   }
 
   /**
-   * etcd limits a range by keys, not by bytes, so the number of chunks to request is estimated from the sizes in the
-   * last read.
+   * Reads the log chunks that follow the index `after`. etcd limits a range by number of keys, not by bytes, so
+   * `maxBytes` is converted to a count using the chunk sizes of the last read.
    */
   async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
     const { min, max } = chunksPerRead;
     const limit = Math.max(min, Math.min(max, Math.floor(maxBytes / this.#chunkBytes)));
     // If this read fails, perhaps because it is too large, the next read requests the minimum number of chunks.
     this.#chunkBytes = Number.POSITIVE_INFINITY;
-    // Released entries never change, so any machine may answer.
+    // Committed entries never change, so any etcd server may answer from its local copy (`serializable`).
     const range = { key: this.#chunkKey(after + 1), range_end: this.#chunkKey(2 ** 53), serializable: true };
     const found = await this.#range({ ...range, limit }).catch((error: unknown) => {
       if (!isEtcdError(error, "too-large")) throw error;
@@ -95,7 +104,10 @@ export class EtcdEngine implements Engine {
     return encoded.map(decodeChunk);
   }
 
-  /** If only the compaction fails, this rejects although the chunks are removed. */
+  /**
+   * Deletes the log chunks up to the index `through`, and then compacts etcd's history. Rejects if the compaction
+   * fails, even though the chunks were deleted.
+   */
   async removeChunks(through: LogIndex): Promise<void> {
     const { header } = await this.#client.call("/v3/kv/deleterange", {
       key: this.#chunkKey(0),
@@ -105,8 +117,8 @@ export class EtcdEngine implements Engine {
   }
 
   /**
-   * etcd keeps every version of every key until it is told to compact, which covers the keys of all its users. From 3.4.42,
-   * 3.5.28 and 3.6.9 on, that needs the role root.
+   * Compacts etcd's history up to `revision`. Without compaction, etcd keeps every version of every key. Compaction
+   * affects the keys of all etcd users, so since etcd 3.4.42, 3.5.28 and 3.6.9 it requires the `root` role.
    */
   async #compact(revision: string): Promise<void> {
     const refused = this.#refusedCompaction;
@@ -191,7 +203,7 @@ export class EtcdEngine implements Engine {
 
   async #range(request: Readonly<Record<string, unknown>>): Promise<readonly KeyValue[]> {
     const { kvs = [] } = await this.#client.call("/v3/kv/range", request);
-    // Empty values are left out of the answer.
+    // etcd omits empty strings from its JSON response.
     return (kvs as Partial<KeyValue>[]).map(({ key = "", value = "" }) => ({ key, value }));
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Failures of requests to etcd, with etcd's own message and what an operator can do. Refusals are told apart by their
- * text, as in etcd's own client: many have the same gRPC status, and a cancelled watch has none.
+ * Errors of requests to etcd, with etcd's own message and advice for the operator. Refusals are told apart by their
+ * text, as in etcd's own client, because many share a gRPC status, and a cancelled watch has no status.
  */
 
 const refusals = {
@@ -35,8 +35,8 @@ const refusals = {
 } as const;
 
 /**
- * The kind of an etcd error. `silent` means that the member did not answer in time. `other` means that it is
- * unreachable, or refuses for another reason.
+ * The kind of an etcd error: one of the known refusals, `silent` if the etcd server did not answer in time, or `other`
+ * if it is unreachable or refuses for another reason.
  */
 export type EtcdErrorKind = keyof typeof refusals | "silent" | "other";
 
@@ -55,7 +55,8 @@ export class EtcdError extends Error {
 
 /** Creates the error for a request that etcd refused with the message `said`. */
 export function etcdRefusal(said: string): EtcdError {
-  // The sizes in gRPC's refusal of a large request differ each time.
+  // Strip gRPC's prefix, and the byte counts in its "message too large" error, so that a repeated error has the same
+  // text each time.
   const words = said.replace(/^rpc error: code = \w+ desc = | \(\d+ vs\. \d+\)$/g, "");
   const [kind = "other", known] = Object.entries(refusals).find(([, one]) => one.words.test(words)) ?? [];
   const advice = known?.advice === undefined ? "" : `; ${known.advice}`;

@@ -25,7 +25,9 @@ test("the driver compacts etcd's history, unless the address says that it is com
   await assert.doesNotReject(engine.removeChunks(logIndex(1)), "nothing to compact is no failure");
 });
 
-test("the errors for a full quota and an oversized request include advice", { skip }, async (t) => {
+test("the errors for a full etcd quota and for an oversized request tell the operator how to fix them", {
+  skip,
+}, async (t) => {
   const cluster = await startEtcd(t, 1, ["--quota-backend-bytes", "500000", "--max-request-bytes", "200000"]);
   const engine = open(t, cluster.url());
   for (const bytes of [300_000, 1_000_000])
@@ -39,7 +41,7 @@ test("the errors for a full quota and an oversized request include advice", { sk
   await assert.rejects(engine.write(firstRecord, undefined), full);
 });
 
-test("a watch moves to another etcd member when its member stops answering", { skip }, async (t) => {
+test("a watch moves to another etcd server when its server stops answering", { skip }, async (t) => {
   const cluster = await startEtcd(t, 3);
   const [first, ...others] = cluster.members;
   const watching = open(t, cluster.url(), 1_000);
@@ -60,7 +62,9 @@ test("a watch moves to another etcd member when its member stops answering", { s
   await writeUntilSeen(written + 1);
 });
 
-test("TLS is used whenever the address asks for it", { skip: skip || skipWithoutOpenssl }, async (t) => {
+test("the etcd driver connects with TLS, and verifies the certificate, if the address has a tls or ca parameter", {
+  skip: skip || skipWithoutOpenssl,
+}, async (t) => {
   const { cert, key } = makeCertificate(t);
   const port = await choosePort();
   const cluster = await startEtcd(t, 1);

@@ -1,6 +1,6 @@
 /**
- * HTTP requests to the JSON gateway of an etcd cluster, which needs no package. Each request goes to the member that
- * answered last, and to another one after a failure.
+ * Sends HTTP requests to the JSON gateway of an etcd cluster, so that no gRPC package is needed. Requests stay with one
+ * etcd server, and move to the next one after a failure.
  */
 
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
@@ -14,13 +14,13 @@ export interface GatewayOptions {
   readonly endpoints: readonly { readonly host: string; readonly port: number }[];
   /** The TLS options. Without them, requests use plain HTTP. */
   readonly tls?: Pick<SecureContextOptions, "ca" | "cert" | "key">;
-  /** A member that does not answer within this time is considered down. */
+  /** An etcd server that does not answer within this time is considered down. */
   readonly timeoutMs: number;
 }
 
 export type EtcdAnswer = Readonly<Record<string, unknown>>;
 
-/** Receives the answers of a watch, until the signal ends it. */
+/** Receives the streamed responses of an etcd watch, until `signal` is aborted. */
 export interface Watcher {
   readonly onAnswer: (answer: EtcdAnswer) => void;
   readonly signal: AbortSignal;
@@ -29,7 +29,7 @@ export interface Watcher {
 export class EtcdGateway {
   readonly #options: GatewayOptions;
   readonly #agent: HttpAgent | HttpsAgent;
-  /** Each function ends a watch on the current member. */
+  /** One cancel function for each watch that is open on the current etcd server. */
   readonly #watches = new Set<() => void>();
   #current = 0;
 
@@ -73,7 +73,8 @@ export class EtcdGateway {
           cause instanceof EtcdError ? cause : unanswered("other", connectionProblem(cause), cause);
         reject(error);
         end();
-        // A member that has no leader, or lags behind a new permission, refuses while others may serve.
+        // Try another etcd server next. This one may refuse only because it has no leader, or has not yet seen a newly
+        // granted permission.
         if (isEtcdError(error, "silent", "other", "not-permitted") && !watcher?.signal.aborted)
           this.#leave(asked);
       };
@@ -93,7 +94,7 @@ export class EtcdGateway {
           }
         }
         clearTimeout(timer);
-        if (isStream && text === "") throw new Error("it has ended the watch");
+        if (isStream && text === "") throw new Error("the server has ended the watch");
         resolve(parseAnswer(text, response));
       };
       sent.on("response", (response) => void read(response).catch(fail));
@@ -107,18 +108,21 @@ export class EtcdGateway {
   }
 
   /**
-   * Switches to the next member. Open watches are ended so that they move too: a watch on a partitioned or paused
-   * member would stay silent for ever.
+   * Switches to the next etcd server. Open watches are ended so that they reconnect there too: a watch on a partitioned
+   * or paused server would stay silent forever.
    */
   #leave(member: number): void {
-    // Several requests may fail at once: only the first one goes on to the next member.
+    // Several requests may fail at once. Only the first failure switches to the next server.
     if (this.#current !== member) return;
     this.#current++;
     for (const end of this.#watches) end();
   }
 }
 
-/** All forms in which the gateways of etcd 3.4 to 3.6 answer. A watch has its answers in `result`. */
+/**
+ * The fields of all response formats of the etcd gateway, versions 3.4 to 3.6. A watch's responses are wrapped in
+ * `result`.
+ */
 interface Message extends EtcdAnswer {
   readonly header?: unknown;
   readonly result?: Message;
@@ -133,13 +137,13 @@ function parseAnswer(text: string, { statusCode, headers }: IncomingMessage): Et
   const parsed: Message | undefined = parseJsonObject(text);
   const answer = parsed?.result ?? parsed ?? {};
   const { header, message, error, canceled, cancel_reason: reason } = answer;
-  // The stream of a cancelled watch stays open.
+  // etcd keeps the stream of a cancelled watch open, so throw to end it.
   if (canceled) throw etcdRefusal(reason ?? "the watch was canceled");
   if (statusCode === 200 && header !== undefined) return answer;
   const words = message ?? (typeof error === "string" ? error : error?.message);
   if (typeof words === "string") throw etcdRefusal(words);
-  // If etcd refuses a request before it reaches the gateway, for example over a certificate with a common name, the
-  // error is plain text.
+  // If etcd refuses a request before it reaches the JSON gateway (for example because the client certificate has a
+  // common name), the error is plain text.
   const isPlain = statusCode !== 404 && headers["content-type"]?.startsWith("text/plain");
   if (statusCode !== 200 && isPlain) throw etcdRefusal(text.trim().replace(/\s+/g, " ").slice(0, 200));
   throw new Error(

@@ -1,4 +1,7 @@
-/** Chunks and records as engines store them. Both formats stay readable for ever. */
+/**
+ * The formats in which chunks of log entries and the log record are stored in etcd or PostgreSQL. Future versions must
+ * stay able to read both.
+ */
 
 import { ByteReader, ByteWriter, DecodeError } from "../../../lib/bytes.ts";
 import type { Codec } from "../../../lib/codec.ts";
@@ -28,13 +31,14 @@ export function encodeChunk(chunk: Chunk): Uint8Array {
 export function decodeChunk(encoded: Uint8Array): Chunk {
   const reader = new ByteReader(encoded);
   const format = reader.u8();
-  if (format !== chunkFormat) throw new DecodeError(`unknown format ${format} of log entries`);
+  if (format !== chunkFormat)
+    throw new DecodeError(`a stored batch of log entries has the unknown format version ${format}`);
   const chunk = chunkContent.read(reader);
   reader.end();
   return chunk;
 }
 
-/** The record as JSON, so that operators can read it with the engine's own tools. */
+/** Encodes the log record as JSON, so that operators can read it with etcdctl or psql. */
 export function encodeRecord(record: LogRecord): string {
   return JSON.stringify({ format: recordFormat, ...record });
 }
@@ -45,14 +49,14 @@ export function decodeRecord(text: string): LogRecord {
   try {
     fields = JSON.parse(text);
   } catch (error) {
-    throw new DecodeError(`the log's record is damaged: ${error}`);
+    throw new DecodeError(`the log's control record in etcd or PostgreSQL is not valid JSON: ${error}`);
   }
   if (fields.format !== recordFormat)
-    throw new DecodeError(`unknown format ${fields.format} of the log's record`);
+    throw new DecodeError(`the log's control record has the unknown format version ${fields.format}`);
   const count = (name: string, from: Record<string, unknown> = fields): number => {
     const value = from[name];
     if (typeof value !== "number" || !Number.isSafeInteger(value) || value < 0)
-      throw new DecodeError(`the log's record has no valid ${name}`);
+      throw new DecodeError(`the log's control record has no valid field ${name}`);
     return value;
   };
   const base = fields.base as Record<string, unknown>;

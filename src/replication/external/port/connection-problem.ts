@@ -1,4 +1,4 @@
-/** Describes why a connection to an engine failed. The same cause always gives the same text. */
+/** Describes why a connection to etcd or PostgreSQL failed. The same cause always gives the same text. */
 
 const untrustedCertificateAdvice =
   "name the authority that signed the server's certificate with ca=FILE in the address";
@@ -16,7 +16,7 @@ const adviceByErrorCode: Readonly<Record<string, string>> = {
 export function connectionProblem(error: unknown): string {
   // If the host has several addresses, Node's error has a code but no message.
   const { message = "", code = "" } = error as { readonly message?: string; readonly code?: string };
-  // OpenSSL surrounds its reason with the id of a thread and a place in its source.
+  // Extract the reason from an OpenSSL error, which also contains a thread id and a source location.
   const words = /:SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? (message.trim() || code);
   // Strip Node's advice about its own command-line flags.
   const reason = words.replace(/; if the root CA .*/, "");

@@ -1,11 +1,15 @@
 /**
- * The options in an engine's address. Options of libpq, PostgreSQL's own client library, mean the same as there, so
- * that a hosting provider's address works unchanged. An option that Bazaar would not honour is refused.
+ * The query options in the URL of etcd or PostgreSQL. Options of libpq, PostgreSQL's own client library, have the same
+ * meaning as in libpq, so that a hosting provider's URL works unchanged. An option that Bazaar would not honour is
+ * refused.
  */
 
 type Options = ReadonlyMap<string, string>;
 
-/** For each option: any text, one of a list, or a function that returns why a value is refused. */
+/**
+ * Maps each option to its valid values: "text" for any string, a list of allowed values, or a function that returns why
+ * a value is invalid.
+ */
 export type OptionRules = Readonly<
   Record<string, "text" | readonly string[] | ((value: string) => string | undefined)>
 >;
@@ -41,7 +45,8 @@ export const postgresOptions: OptionRules = {
   target_session_attrs: ["any", "read-write", "primary"],
   sslnegotiation: ["postgres"],
   gssencmode: ["disable", "prefer"],
-  // Providers add these for other clients: Prisma, Supabase's own, and node-postgres.
+  // Accepted and ignored: hosting providers add these options for other clients (Prisma, Supabase's client and
+  // node-postgres).
   pgbouncer: "text",
   supa: "text",
   uselibpqcompat: ["true"],
@@ -54,8 +59,8 @@ const replacements: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * Returns why these options are refused, or `undefined` if they are valid. The text continues a sentence that begins
- * with the address.
+ * Returns why these URL options are invalid, or `undefined` if they are valid. The text is the rest of a sentence whose
+ * subject is the URL, such as "has the unknown option …".
  */
 export function optionsProblem(options: Options, rules: OptionRules): string | undefined {
   for (const [key, value] of options) {
@@ -78,7 +83,10 @@ function choiceProblem(value: string, choices: readonly string[]): string | unde
 
 const fileOptions = { ca: "sslrootcert", cert: "sslcert", key: "sslkey" } as const;
 
-/** The path of a TLS file, which either of two options can give. `sslrootcert=system` names no file. */
+/**
+ * Returns the path of a TLS file, given by Bazaar's option (such as `ca`) or by libpq's (`sslrootcert`).
+ * `sslrootcert=system` names no file.
+ */
 export function tlsFile(options: Options, name: keyof typeof fileOptions): string | undefined {
   const ofLibpq = options.get(fileOptions[name]);
   return options.get(name) ?? (name === "ca" && ofLibpq === "system" ? undefined : ofLibpq);
@@ -94,7 +102,10 @@ function requestedModes(options: Options): readonly TlsMode[] {
   return tlsModes.filter((mode) => requested.includes(mode));
 }
 
-/** The strongest mode that valid options ask for. A certificate or key file implies TLS, unless `sslmode` says otherwise. */
+/**
+ * Returns the strongest TLS mode that the (already validated) options ask for. A certificate or key file implies TLS,
+ * unless `sslmode` says otherwise.
+ */
 export function tlsModeOf(options: Options): TlsMode {
   const mode = requestedModes(options).at(-1) ?? "disable";
   const hasFile = Object.entries(fileOptions).some((names) => names.some((name) => options.has(name)));
@@ -109,7 +120,8 @@ function tlsProblem(options: Options): string | undefined {
   const twice = Object.entries(fileOptions).find((names) => names.every((name) => options.has(name)));
   if (twice !== undefined) return `has both ${twice.join(" and ")}, which mean the same; keep only one`;
   const mode = tlsModeOf(options);
-  // Anybody can get a certificate from a public authority, so only the name in it proves something.
+  // Anybody can get a certificate from a public authority, so trusting those authorities is pointless unless the host
+  // name is checked.
   if (mode !== "verify-full" && options.get("sslrootcert") === "system")
     return "has sslrootcert=system, which proves nothing unless the host's name is checked; write sslmode=verify-full";
   if (mode === "verify-ca" && tlsFile(options, "ca") === undefined)

@@ -1,26 +1,37 @@
-/** Times of the engine log, in milliseconds of a monotonic clock, and its limits. */
+/**
+ * Timeouts, intervals and size limits of a log that is kept in etcd or PostgreSQL. Times are in milliseconds of a
+ * monotonic clock.
+ */
 export const engineTimes = {
-  /** The leader writes its record at least this often, so that other members see that it is alive, and to extend leases. */
+  /**
+   * The leader rewrites the log record at least this often, to show the other replicas that it is alive, and to extend
+   * leases.
+   */
   heartbeatMs: 150,
-  /** How long the leader waits for new entries before it writes the record just to publish its `released` index. */
+  /**
+   * How long the leader waits for new entries before it makes a write only to publish its commit index (`released`).
+   */
   publishMs: 3,
-  /** Without a new record for this long, another member takes over. */
+  /** If the leader has written no new log record for this long, another replica takes over. */
   silenceMs: 1_000,
-  /** Each member adds a random delay of up to this length to `silenceMs`. */
+  /**
+   * Each replica adds a random delay of up to this length to `silenceMs`, so that they rarely try to take over at the
+   * same time.
+   */
   silenceSpreadMs: 400,
-  /** Members poll the record after this long without an update, because `watch` may miss updates. */
+  /** A replica polls the log record after this long without an update, because `watch` may miss updates. */
   pollMs: 250,
   /** Without a confirmed write for this long, the leader refuses further appends and stops being the leader. */
   unconfirmedMs: 2_000,
-  /** Without an answer for this long, the engine is reported as lost. */
+  /** etcd or PostgreSQL is reported as unreachable after this long without an answer. */
   lostMs: 3_000,
   /** The longest lease, counted from when the leader *sent* a write that then succeeded. */
   leaseMs: 500,
-  /** Pause before a request to the engine is repeated. */
+  /** The pause before a failed request to etcd or PostgreSQL is retried. */
   retryMs: 50,
   /**
-   * A leader that cannot keep up resigns, but not again within this time: if all disks are slow, leadership would only move
-   * in circles.
+   * A leader that cannot keep up resigns, but at most once in this time. Otherwise, if all disks were slow, the
+   * replicas would keep passing leadership around.
    */
   giveWayAgainMs: 15_000,
   /** How often the leader removes old entries. */
@@ -33,6 +44,6 @@ export const engineLimits = {
   chunkEntries: 1_000,
   /** The maximum size of the entries that are appended and not yet delivered. Beyond this the leader refuses new ones. */
   pendingBytes: 64 * 1024 * 1024,
-  /** How many bytes of entries a member reads in one request. */
+  /** How many bytes of entries a replica reads in one request. */
   readBytes: 1024 * 1024,
 } as const;

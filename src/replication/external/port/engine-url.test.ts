@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { type TlsMode, tlsModeOf } from "./engine-options.ts";
 import { parseEngineUrl } from "./engine-url.ts";
 
-test("an address has hosts with ports, and may have a user, a name and options", () => {
+test("parseEngineUrl extracts the hosts, ports, user, market name and options from an etcd URL", () => {
   assert.deepEqual(parseEngineUrl("etcd://a"), {
     scheme: "etcd",
     endpoints: [{ host: "a", port: 2379 }],
@@ -25,7 +25,7 @@ test("an address has hosts with ports, and may have a user, a name and options",
   });
 });
 
-test("an address of PostgreSQL names the database, and the market as an option", () => {
+test("parseEngineUrl takes the database from a PostgreSQL URL's path, and the market's name from its name option", () => {
   assert.deepEqual(parseEngineUrl("postgresql://me:a:b@a,b:1/shops?name=sale&replication=external"), {
     scheme: "postgres",
     user: { name: "me", password: "a:b" },
@@ -58,7 +58,7 @@ const modes: Readonly<Record<string, TlsMode>> = {
   "postgres://a?sslrootcert=system": "verify-full",
   "postgres://a?sslmode=disable&sslrootcert=x": "disable",
   "postgres://a?sslmode=verify-full&ssl=true": "verify-full",
-  // These addresses are written as providers print them.
+  // These URLs have the forms that hosting providers give to their customers.
   "postgresql://u:p@ep-1.neon.example/db?sslmode=require&channel_binding=require": "require",
   "postgresql://u:p@ep-1.neon.example/db?sslmode=require&options=endpoint%3Dep-1&connect_timeout=15":
     "require",
@@ -114,7 +114,7 @@ const refused: Readonly<Record<string, RegExp>> = {
   "postgres://me:x@secret?secret@a": /write %40 for @/,
 };
 for (const [url, reason] of Object.entries(refused)) {
-  test(`the address ${url} is refused with its reason`, () => {
+  test(`parseEngineUrl refuses ${url} and explains why, without revealing a password`, () => {
     const parsed = parseEngineUrl(url);
     assert.ok(typeof parsed === "string");
     assert.match(parsed, reason);

@@ -16,7 +16,7 @@ export interface EngineAddress {
   readonly scheme: EngineScheme;
   readonly user?: { readonly name: string; readonly password: string };
   readonly endpoints: readonly { readonly host: string; readonly port: number }[];
-  /** The name of the market on this engine. */
+  /** The name that distinguishes this market from others in the same etcd or PostgreSQL. */
   readonly name: string;
   /** The database's name. Only PostgreSQL has one. */
   readonly database?: string;
@@ -38,7 +38,7 @@ const defaultName = "bazaar";
 const unescapedCharacterProblem =
   "has an @ or a / in its user or password, or an @ in an option: write %40 for @, and %2F for /";
 
-/** Whether the text has the URL scheme of an engine. The rest may still be invalid. */
+/** Whether the text looks like a URL, and so is meant as the address of etcd or PostgreSQL. It may still be invalid. */
 export function isEngineUrl(text: string): boolean {
   return text.includes("://");
 }
@@ -50,7 +50,8 @@ export function parseEngineUrl(text: string): EngineAddress | string {
   const scheme = engineSchemes.find((one) => one === (given === "postgresql" ? "postgres" : given));
   if (scheme === undefined) return `must begin with ${engineSchemes.map((one) => `${one}://`).join(" or ")}`;
   const { port: defaultPort, options: optionRules, nameLength } = rules[scheme];
-  // Otherwise a part of a password could be mistaken for a host, and appear in a message.
+  // Refuse a stray `@` first. Otherwise part of a password could be mistaken for a host, and appear in an error
+  // message.
   if (`${hosts}/${path}`.includes("@")) return unescapedCharacterProblem;
   if (/[&=]/.test(hosts))
     return "has options in the place of a host: write USER:PASSWORD@HOST/…?OPTIONS, and %40 for any other @";

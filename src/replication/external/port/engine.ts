@@ -1,9 +1,11 @@
 /**
- * What the engine log needs from an external engine, such as etcd or PostgreSQL: one small record that says who may
- * write, the entries, and a few records of the members. The engine keeps all of it on a majority of its own machines.
+ * The interface to an external *engine*, such as etcd or PostgreSQL, that stores the replicated log. The engine holds
+ * the entries, one small *log record* that names the leader, and a few key-value pairs. It keeps all of them on a
+ * majority of its own servers.
  *
- * Only one operation decides anything: `write` replaces the record if it is still the one that the writer knew, and adds
- * entries in the same step. So a leader that was replaced can write nothing, however late its request arrives.
+ * All coordination rests on `write`, a compare-and-swap: it replaces the log record only if that is still the one the
+ * writer last saw, and adds entries in the same transaction. So a replaced leader can write nothing, however late its
+ * request arrives.
  */
 
 import type { LogIndex, ReplicaId, Term } from "../../../lib/units.ts";
@@ -13,28 +15,36 @@ import type { EntryId } from "../../log/port.ts";
 export interface LogRecord {
   /** The id of the market. Leaders of older versions do not write it. */
   readonly cluster?: string;
-  /** Counts the writes: 1 for the first. */
+  /** The version of this record: 1 for the first write, and one more with each later write. */
   readonly sequence: number;
   readonly term: Term;
   /** The current leader, or `undefined` if it has resigned. */
   readonly leader: ReplicaId | undefined;
-  /** The leader's incarnation, so that a restarted replica does not take its predecessor's record for its own. */
+  /**
+   * Identifies the leader's process run, so that a restarted replica does not mistake a record from before its restart
+   * for its own.
+   */
   readonly incarnation: number;
   /** The index of the newest entry. */
   readonly last: LogIndex;
-  /** Members may deliver entries up to here: no lease can still be affected. */
+  /**
+   * The commit index. Replicas may apply entries up to here, because no cache lease can still serve data that these
+   * entries change.
+   */
   readonly released: LogIndex;
-  /** The leader that resigned has seen all of its leases end, so its successor need not wait for them. */
+  /**
+   * Set by a resigning leader if all leases that it granted have ended, so that the next leader need not wait for them.
+   */
   readonly leasesEnded: boolean;
-  /** The entries up to here were removed. */
+  /** The last entry that was trimmed from the start of the log. */
   readonly base: EntryId;
-  /** The size of all payloads since the log began, those that were removed included. */
+  /** The total size of all payloads ever appended, including those that were trimmed since. */
   readonly bytes: number;
   /** The value that `bytes` had when the entry at `base` was the newest. */
   readonly baseBytes: number;
 }
 
-/** Entries that one write added. */
+/** A batch of consecutive log entries that were added by one write. */
 export interface Chunk {
   /** The index of its first entry. */
   readonly first: LogIndex;
@@ -48,7 +58,10 @@ export function lastIndexOf({ first, payloads }: Chunk): number {
   return first + payloads.length - 1;
 }
 
-/** All methods reject if the engine cannot be reached, or refuses. Only `write` may have had an effect then. */
+/**
+ * Every method rejects if etcd or PostgreSQL cannot be reached or refuses the request. A rejected `write` may still
+ * have taken effect.
+ */
 export interface Engine {
   /**
    * Reads the record linearizably: it sees every write acknowledged before the call. Returns `undefined` if no record
@@ -56,13 +69,14 @@ export interface Engine {
    */
   read(): Promise<LogRecord | undefined>;
   /**
-   * Replaces the record and adds the chunk if the stored record's `sequence` is one less than this one's. Resolves to
-   * false if it is not. After a rejection the write may still happen, until another write has that sequence.
+   * Compare-and-swap: replaces the log record and adds the chunk, but only if the stored record's `sequence` is
+   * `record.sequence - 1`. Resolves to whether it did. If the promise rejects, the write may still take effect later,
+   * until another write has used that sequence.
    */
   write(record: LogRecord, chunk: Chunk | undefined): Promise<boolean>;
   /**
-   * The chunks that contain the entries after `after`, in their order: about `maxBytes`, but at least one if there is
-   * any. Not linearizable.
+   * Reads the chunks that contain the entries after the index `after`, in order. Returns about `maxBytes` of data, but
+   * at least one chunk if any exists. This read is not linearizable.
    */
   chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]>;
   /**
@@ -71,9 +85,9 @@ export interface Engine {
    */
   removeChunks(through: LogIndex): Promise<void>;
   /**
-   * Calls the listener soon after most writes, perhaps with records that are older than the last one. There may be
-   * gaps, so the log also polls. After a failure it calls `onError`, and resumes by itself. Returns a function that
-   * ends the watch.
+   * Calls `listener` with the new log record soon after most writes. Records may be skipped or arrive out of order, so
+   * the caller must also poll. After a failure, the watch calls `onError` and resumes by itself. Returns a function
+   * that ends the watch.
    */
   watch(listener: (record: LogRecord) => void, onError?: (error: unknown) => void): () => void;
   /** Stores a key-value pair beside the log. The last write wins. */

@@ -1,6 +1,6 @@
 /**
- * Finds the primary among several PostgreSQL servers, and runs statements there. Connections are reused. The log has
- * only a few requests under way at once, so there are about four connections.
+ * Finds the primary among several PostgreSQL servers, and runs statements there. Connections are pooled. Only a few
+ * requests are in flight at once, so the pool holds about four connections.
  */
 import { type PostgresOptions, PostgresSession } from "./postgres-session.ts";
 
@@ -45,8 +45,9 @@ export class PostgresClient {
   }
 
   /**
-   * After a failover, the old primary may still accept connections and answer reads; only its writes are never confirmed.
-   * So after any failure the search begins with the next server, and no other connection to this one is used again.
+   * Called after a failure: closes all pooled connections, and makes the next search for the primary begin with the
+   * next server. This is needed because after a failover, the old primary may still accept connections and answer
+   * reads; only its writes are never confirmed.
    */
   #leave(session: PostgresSession): void {
     const { endpoints } = this.#options;
@@ -74,8 +75,8 @@ export class PostgresClient {
         this.#preferred = endpoints.indexOf(endpoint);
         return session;
       } catch (error) {
-        // Failures are listed in the order of the address, so that the message is the same whichever server was tried
-        // first.
+        // List failures in the order of the hosts in the URL, so that the message is the same whichever server was
+        // tried first.
         failures[endpoints.indexOf(endpoint)] = error;
       }
     }

@@ -66,7 +66,7 @@ export class PostgresCluster {
     }
   }
 
-  /** Returns the options for a log on these servers. */
+  /** Returns the `PostgresEngine` options for connecting to `servers`. */
   optionsFor(
     servers: readonly PostgresServer[] = this.#servers,
     changes: Partial<PostgresOptions> = {},
@@ -75,7 +75,7 @@ export class PostgresCluster {
     return { endpoints, database, user, timeoutMs: 1_000, replicatedExternally: false, ...changes };
   }
 
-  /** The address for `up --log` of a market that is called `name` there. */
+  /** Returns the URL to pass to `bazaar up --log` for a market called `name` on these servers. */
   url(name: string): string {
     const hosts = this.#servers.map(({ port }) => `${host}:${port}`).join(",");
     return `postgres://${user.name}:${encodeURIComponent(user.password)}@${hosts}/${database}?name=${name}`;
@@ -102,7 +102,10 @@ export class PostgresCluster {
     this.#run(server);
   }
 
-  /** Makes one of the standbys the primary of the others. All confirmed writes are on the one that received most. */
+  /**
+   * Promotes the standby that has received the most WAL, because it has all confirmed writes. The other standbys then
+   * follow it.
+   */
   async promote(...standbys: readonly PostgresServer[]): Promise<void> {
     const received = await Promise.all(
       standbys.map(async (server) => {
@@ -120,7 +123,7 @@ export class PostgresCluster {
     await this.query(primary, "SELECT pg_promote()");
   }
 
-  /** Runs a statement as an operator. */
+  /** Runs a statement on a server as the superuser, waiting for the server to accept connections. */
   async query(
     { port }: PostgresServer,
     text: string,

@@ -1,4 +1,7 @@
-/** Tests how the options of an address affect a connection to a real server, and the messages for refused connections. */
+/**
+ * Tests how the options in a PostgreSQL URL affect a connection to a real server, and the error messages for refused
+ * connections.
+ */
 import assert from "node:assert/strict";
 import { chownSync, copyFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +11,7 @@ import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
 import { open, until } from "../port/driver.test-support.ts";
 import { PostgresCluster, skipWithoutPostgres } from "./postgres-cluster.test-support.ts";
 
-/** The users are named after how they log in. */
+/** The server's pg_hba.conf. Each user is named after the way that it must connect or authenticate. */
 const access = `
 host      all shop      127.0.0.1/32 scram-sha-256
 host      all scram     127.0.0.1/32 scram-sha-256
@@ -32,22 +35,25 @@ test("connections to PostgreSQL honour the address's login and TLS options", {
   );
 
   let connections = 0;
-  /** `login` is the part of the address before the port. */
+  /** Adds a subtest that connects, and expects TLS, no TLS, or a matching error. `login` is `user[:password]@host`. */
   const check = (login: string, query: string, expected: "tls" | "plain" | RegExp, database = "postgres") =>
-    t.test(`connecting as ${login} with "${query.replace(/=\/[^&]*/g, "=FILE")}": ${expected}`, async (t) => {
-      const name = `connection-${++connections}`;
-      const options = `replication=external&application_name=${name}&${query}`;
-      const read = open(t, `postgres://${login}:${server.port}/${database}?${options}`).read();
-      if (expected instanceof RegExp) {
-        await assert.rejects(read, expected);
-        await assert.rejects(read, ({ message }: Error) => !message.includes("secret"));
-        return;
-      }
-      await read;
-      const found =
-        "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE application_name = $1";
-      assert.deepEqual(await cluster.query(server, found, [name]), [{ ssl: expected === "tls" }]);
-    });
+    t.test(
+      `connecting as ${login} with the URL options "${query.replace(/=\/[^&]*/g, "=FILE")}" has the result: ${expected}`,
+      async (t) => {
+        const name = `connection-${++connections}`;
+        const options = `replication=external&application_name=${name}&${query}`;
+        const read = open(t, `postgres://${login}:${server.port}/${database}?${options}`).read();
+        if (expected instanceof RegExp) {
+          await assert.rejects(read, expected);
+          await assert.rejects(read, ({ message }: Error) => !message.includes("secret"));
+          return;
+        }
+        await read;
+        const found =
+          "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE application_name = $1";
+        assert.deepEqual(await cluster.query(server, found, [name]), [{ ssl: expected === "tls" }]);
+      },
+    );
   const [byAddress, byName] = ["scram:secret@127.0.0.1", "scram:secret@localhost"];
 
   // The server has no TLS yet.
@@ -105,7 +111,7 @@ test("connections to PostgreSQL honour the address's login and TLS options", {
     await check(`${user}:secret@127.0.0.1`, bound, /offers no channel binding/);
 });
 
-test("a watch reports each failure, and keeps polling", async (t) => {
+test("a watch on unreachable PostgreSQL servers reports each connection failure, and keeps polling", async (t) => {
   const errors: unknown[] = [];
   const hosts = `127.0.0.1:${await choosePort()},127.0.0.1:${await choosePort()}`;
   open(t, `postgres://shop@${hosts}`).watch(assert.ifError, (error) => errors.push(error));

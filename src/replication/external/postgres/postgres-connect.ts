@@ -9,16 +9,22 @@ export interface ConnectOptions {
   readonly user?: { readonly name: string; readonly password: string };
   /** The TLS options. Without them, the connection is not encrypted. */
   readonly tls?: ConnectionOptions;
-  /** `prefer`: if TLS fails, try without. `allow`: the other way round. */
+  /**
+   * Makes TLS optional, as in libpq. `prefer` tries TLS first and falls back to plain text. `allow` tries plain text
+   * first.
+   */
   readonly optionalTls?: "allow" | "prefer" | undefined;
-  /** Whether the server proves that it knows the password, and that the TLS connection ends at itself (RFC 5802, 6). */
+  /**
+   * SCRAM channel binding (RFC 5802, section 6): the server proves that it knows the password, and that no man in the
+   * middle terminates the TLS connection.
+   */
   readonly channelBinding?: "prefer" | "require" | undefined;
   /** A server that does not answer within this time is considered down. */
   readonly timeoutMs: number;
   /** The timeout for establishing a connection. The default is `timeoutMs`. */
   readonly connectTimeoutMs?: number | undefined;
   readonly applicationName?: string | undefined;
-  /** libpq's `options`, which the server reads. */
+  /** Command-line options to send to the server, like libpq's `options` parameter. */
   readonly serverOptions?: string | undefined;
 }
 
@@ -60,7 +66,8 @@ async function connectWith(
     connectionTimeoutMillis: connectTimeoutMs ?? timeoutMs,
     keepAlive: true,
   });
-  // Without a listener, an error would end the process. The call that it interrupts rejects with it.
+  // Without a listener, an `error` event would crash the process. Nothing is lost: the interrupted call rejects with
+  // the same error.
   client.on("error", () => {});
   if (channelBinding === "require") requireChannelBinding(client, endpoint);
   try {
@@ -72,7 +79,10 @@ async function connectWith(
   }
 }
 
-/** The package `pg` logs in by whatever method the server asks for. These listeners run before its own. */
+/**
+ * Aborts the login unless the server uses channel binding. By itself, the `pg` package accepts whatever method the
+ * server asks for. These listeners run before those of `pg`.
+ */
 function requireChannelBinding({ connection }: Client, endpoint: PostgresEndpoint): void {
   const refuse = (): void => {
     connection.stream.destroy();

@@ -27,7 +27,7 @@ if (hasPostgres) {
 
   describeLog("the log on PostgreSQL", openGroup);
 
-  test("every delivered entry survives exactly once when the primary dies and a standby is promoted", async () => {
+  test("all replicas still read the same committed entries after the PostgreSQL primary dies and a standby is promoted", async () => {
     const group = await openGroup();
     let appended = 0;
     const append = setInterval(() => {
@@ -66,7 +66,7 @@ if (hasPostgres) {
     }
   });
 
-  test("a server without a standby is refused, unless its storage replicates", async () => {
+  test("a PostgreSQL server without a confirming synchronous standby is refused, unless the URL says replication=external", async () => {
     const single = await PostgresCluster.start("single");
     try {
       const server = single.server("single");
@@ -105,14 +105,15 @@ if (hasPostgres) {
       const waiting = "SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
       while ((await single.query(server, waiting)).length > 0) await sleep(10);
 
-      // The operator cancels the wait: PostgreSQL reports success with a warning.
+      // Cancel the commit's wait for a standby, as an operator might. PostgreSQL then reports success with a warning,
+      // which the driver must treat as a failure.
       const patient = new PostgresEngine(single.optionsFor(undefined, { timeoutMs: 60_000 }), "shop");
       const write = assert.rejects(patient.write({ ...record, sequence: 3 }, undefined), /does not confirm/);
       const cancel = "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
       while ((await single.query(server, cancel)).length === 0) await sleep(10);
       await write;
 
-      // Failover managers do this when the last standby is lost.
+      // Clear the list of synchronous standbys, as failover managers do when the last standby is lost.
       await setStandbys("");
       await assert.rejects(patient.read(), /has no synchronous standby/);
       assert.equal((await external.read())?.sequence, 3);

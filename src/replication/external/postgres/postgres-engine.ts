@@ -1,11 +1,12 @@
 /**
- * The engine log on PostgreSQL with synchronous replication.
+ * The driver that stores the replicated log in PostgreSQL with synchronous replication.
  *
- * What a plain SELECT returns can be lost in a failover: a deposed primary still answers, and a primary shows what its
- * standbys do not have yet if it restarted, or if somebody cancelled a commit's wait for them. Read-only transactions
- * wait for no standby. So whatever the log relies on is read together with a small write. That write commits after
- * everything that the statement saw, so a standby that confirms it has all of that data. A deposed primary gets no such
- * confirmation.
+ * Data that a plain SELECT returns can be lost in a failover. A deposed primary still answers. And a primary shows data
+ * that its standbys lack if it has restarted, or if somebody cancelled a commit's wait for them. Read-only transactions
+ * wait for no standby.
+ *
+ * So every read that the log relies on includes a small write. That write commits after everything that the statement
+ * saw, so a standby that confirms it has all of that data. A deposed primary gets no such confirmation.
  */
 import type { LogIndex } from "../../../lib/units.ts";
 import { decodeChunk, decodeRecord, encodeChunk, encodeRecord } from "../port/chunk-codec.ts";
@@ -20,10 +21,16 @@ import {
 } from "./postgres-session.ts";
 import { createTables, type PostgresTables, tablesIn } from "./postgres-tables.ts";
 
-/** LISTEN would need no polling, but fails behind poolers, and NOTIFY serializes commits. */
+/**
+ * How often `watch` polls for a new log record. LISTEN/NOTIFY would avoid polling, but LISTEN fails behind connection
+ * poolers, and NOTIFY serializes commits.
+ */
 const pollMs = 25;
 
-/** A transaction without a write does not wait for standbys. A message in the WAL is the smallest write: no row, no lock. */
+/**
+ * SQL that makes a read wait for a standby, which only transactions with a write do. It emits a WAL message, the
+ * cheapest write: it changes no row and takes no lock.
+ */
 const standbyConfirmationSql = `${synchronousCommitSql}, pg_catalog.pg_logical_emit_message(true, 'bazaar', '')`;
 
 export class PostgresEngine implements Engine {
@@ -32,7 +39,7 @@ export class PostgresEngine implements Engine {
   readonly #tables: PostgresTables;
   readonly #replicatedExternally: boolean;
   #hasTables = false;
-  /** The sequence of the newest record that this member has read or written. */
+  /** The `sequence` of the newest log record that this replica has read or written. */
   #seen = 0;
   #closed = false;
 
@@ -76,7 +83,10 @@ export class PostgresEngine implements Engine {
     return true;
   }
 
-  /** This read is confirmed like a write, because a deposed primary can have other entries at these indexes. */
+  /**
+   * Reads log chunks, and waits for a standby's confirmation, because a deposed primary can have different entries at
+   * these indexes.
+   */
   async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
     const found = await this.#run<{ readonly data: Buffer | null }>(
       `SELECT data, ${standbyNamesSql} FROM ${standbyConfirmationSql} LEFT JOIN (
@@ -88,7 +98,7 @@ export class PostgresEngine implements Engine {
     return found.flatMap(({ data }) => (data === null ? [] : [decodeChunk(data)]));
   }
 
-  /** Autovacuum lets PostgreSQL reuse the space. */
+  /** Deletes the log chunks up to the index `through`. Autovacuum later reclaims their space. */
   async removeChunks(through: LogIndex): Promise<void> {
     await this.#run(
       `WITH removed AS (DELETE FROM ${this.#tables.chunks} WHERE last <= $1) SELECT ${standbyNamesSql} FROM ${synchronousCommitSql}`,
@@ -127,7 +137,10 @@ export class PostgresEngine implements Engine {
     );
   }
 
-  /** The result is confirmed even if the record existed already, because a deposed primary may have the only copy. */
+  /**
+   * Inserts the pair unless the key exists. Waits for a standby even if the key existed, because a deposed primary may
+   * have the only copy.
+   */
   async addRecord(key: string, value: string): Promise<boolean> {
     const [answer] = await this.#run<{ readonly done: boolean }>(
       `WITH added AS (
@@ -159,7 +172,10 @@ export class PostgresEngine implements Engine {
     return Promise.resolve();
   }
 
-  /** Whether the record has changed and is worth reading. A plain SELECT suffices here, and costs the standbys nothing. */
+  /**
+   * Whether the log record has changed since this replica last saw it. The answer is only a hint, so a plain SELECT
+   * suffices, which does not involve the standbys.
+   */
   async #hasNews(): Promise<boolean> {
     const text = `SELECT sequence > $1 AS news FROM ${this.#tables.state}`;
     const [answer] = await this.#use((session) =>
@@ -169,8 +185,9 @@ export class PostgresEngine implements Engine {
   }
 
   /**
-   * Runs a statement whose commit a standby must confirm. It returns at least one row, with the column `standbys`. The list
-   * is read again after the commit, because clearing it ends every wait for a standby without a warning.
+   * Runs a statement whose commit a standby must confirm. The statement must return at least one row, with
+   * `synchronous_standby_names` in the column `standbys`. That setting is checked again after the commit, because
+   * clearing it silently ends every wait for a standby.
    */
   #run<Row>(text: string, values: readonly unknown[] = []): Promise<readonly Row[]> {
     return this.#use(async (session) => {
@@ -190,7 +207,7 @@ export class PostgresEngine implements Engine {
         return await act(session);
       });
     } catch (error) {
-      // A failover can lose tables that were never confirmed.
+      // Check for the tables again next time: a failover can lose tables whose creation no standby confirmed.
       this.#hasTables = false;
       throw error;
     }

@@ -1,4 +1,4 @@
-/** Failures of PostgreSQL, with the server's own message and what an operator can do. */
+/** Errors from PostgreSQL, with the server's own message and advice for the operator. */
 import { connectionProblem } from "../port/connection-problem.ts";
 
 export interface PostgresEndpoint {
@@ -6,11 +6,11 @@ export interface PostgresEndpoint {
   readonly port: number;
 }
 
-/** PostgreSQL has refused a statement or did not confirm it. A write may have happened nevertheless. */
+/** Thrown when PostgreSQL refuses a statement or does not confirm it. A write may still have taken effect. */
 export class PostgresError extends Error {
   override readonly name = "PostgresError";
 
-  /** `reason`: continues a sentence that begins with the server. */
+  /** `reason` completes the sentence "PostgreSQL at HOST:PORT …". */
   constructor({ host, port }: PostgresEndpoint, reason: string, cause?: unknown) {
     super(`PostgreSQL at ${host}:${port} ${reason}`, { cause });
   }
@@ -19,8 +19,8 @@ export class PostgresError extends Error {
 const passwordAdvice = "check the user and the password in the address, or in BAZAAR_LOG_PASSWORD";
 
 /**
- * Advice for known errors. Patterns match the SQLSTATE, because the server's texts are translated, or a text of the
- * package `pg`.
+ * Advice for known errors. A pattern matches either an SQLSTATE code (because the server's texts may be translated) or
+ * a message of the `pg` package.
  */
 const advice: readonly (readonly [RegExp, string])[] = [
   [/^28P01|client password must be/, passwordAdvice],
@@ -38,7 +38,10 @@ const advice: readonly (readonly [RegExp, string])[] = [
   [/does not support SSL/, "set ssl = on in postgresql.conf, or remove the options for TLS from the address"],
 ];
 
-/** Describes an error of the package `pg`. The server's detail is left out: it has ids of processes, and stored values. */
+/**
+ * Converts an error of the `pg` package to a `PostgresError` with advice. The server's DETAIL text is left out, because
+ * it contains process ids and stored values.
+ */
 export function postgresFailure(endpoint: PostgresEndpoint, error: unknown): PostgresError {
   if (error instanceof PostgresError) return error;
   const { code, hint } = error as { readonly code?: string; readonly hint?: string };

@@ -9,11 +9,11 @@ import { firstRecord, open, until } from "../port/driver.test-support.ts";
 import { PostgresCluster, skipWithoutPostgres } from "./postgres-cluster.test-support.ts";
 import { userForPostgres } from "./postgres-programs.test-support.ts";
 
-/** Debian installs PgBouncer outside an ordinary user's search path. */
+/** The path of PgBouncer, if it is installed. Debian puts it in /usr/sbin, outside an ordinary user's PATH. */
 const program = ["pgbouncer", "/usr/sbin/pgbouncer"].find((one) => spawnSync(one, ["-V"]).status === 0);
 const skip = skipWithoutPostgres || (program === undefined && "PgBouncer is not installed");
 
-test("behind a pooler, a write that waits for a dead standby is not confirmed, and its wait is cancelled", {
+test("behind PgBouncer, a write fails if its synchronous standby is dead, and the driver cancels the server's wait", {
   skip,
 }, async (t) => {
   const cluster = await PostgresCluster.start("a", "b");

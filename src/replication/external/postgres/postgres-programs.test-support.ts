@@ -3,15 +3,18 @@ import { spawnSync } from "node:child_process";
 import { globSync } from "node:fs";
 import { delimiter, join } from "node:path";
 
-/** The directory of `initdb` and `postgres`; `undefined`: not installed. Debian has them outside of the search path. */
+/**
+ * Returns the directory of `initdb` and `postgres`, or `undefined` if PostgreSQL is not installed. Debian keeps them
+ * outside the PATH.
+ */
 export function findPostgresPrograms(): string | undefined {
   const inPath = (process.env.PATH ?? "").split(delimiter).filter((directory) => directory !== "");
-  // The highest version is the last.
+  // Reverse the sorted list, so that the highest version is tried first.
   const debian = globSync("/usr/lib/postgresql/*/bin").sort().reverse();
   return [...inPath, ...debian].find((directory) => globSync(join(directory, "initdb")).length > 0);
 }
 
-/** PostgreSQL refuses to run as root. */
+/** If this process is root, returns another user to run PostgreSQL as, because PostgreSQL refuses to run as root. */
 export function userForPostgres(): { readonly uid: number; readonly gid: number } | undefined {
   if (process.getuid?.() !== 0) return undefined;
   const idOf = (flag: string, user: string): number => {

@@ -12,28 +12,34 @@ import { type PostgresEndpoint, PostgresError, postgresFailure } from "./postgre
 
 export interface PostgresOptions extends ConnectOptions {
   readonly endpoints: readonly PostgresEndpoint[];
-  /** The storage below PostgreSQL replicates every commit, so that no standby has to confirm it. */
+  /** Set if the storage below PostgreSQL replicates every commit, so that no synchronous standby is required. */
   readonly replicatedExternally: boolean;
 }
 
 /**
  * Include this in the FROM clause of every statement that must be durable. It makes the commit wait for the standbys,
- * and lets the warning after a cancelled wait reach the client. It applies to that one transaction, so it works behind
- * a pooler, and overrides the settings of the server, database, role and address.
+ * and lets the warning about a cancelled wait reach the client. The settings are local to the transaction, so they work
+ * behind a connection pooler, and override those of the server, database, role and URL.
  */
 export const synchronousCommitSql = `pg_catalog.set_config('synchronous_commit', 'on', true) AS synchronous,
   pg_catalog.set_config('client_min_messages', 'warning', true) AS warned`;
 
-/** Failover managers clear this list when no standby is left. From then on nothing is replicated. */
+/**
+ * Selects the list of synchronous standbys. It must be checked repeatedly, because failover managers clear it when no
+ * standby is left, and commits are then no longer replicated.
+ */
 export const standbyNamesSql = "pg_catalog.current_setting('synchronous_standby_names') AS standbys";
 
-/** If the role's isolation is stricter than READ COMMITTED, a conflict rolls a statement back, instead of delaying it. */
+/**
+ * The SQLSTATE of a serialization failure, after which a statement is retried. It occurs on write conflicts if the
+ * role's isolation level is stricter than READ COMMITTED.
+ */
 const serializationFailure = "40001";
 const attemptsMax = 5;
 
 const minVersion = 120_000;
 
-/** All settings that matter, in one round trip. `set_config` returns the new value. */
+/** Reads and sets all relevant server settings in one round trip. `set_config` returns the new value. */
 const serverSettingsSql = `
   SELECT pg_is_in_recovery() OR current_setting('transaction_read_only')::boolean AS read_only,
     current_setting('server_version_num')::integer AS version,
@@ -69,7 +75,7 @@ export class PostgresSession {
   /** PostgreSQL's last warning during the current statement. */
   #warning: string | undefined;
   #isOpen = true;
-  /** Resolves when the server has taken the request to cancel a statement, or cannot be reached. */
+  /** Resolves when the server has received the request to cancel a statement, or cannot be reached. */
   #cancelling: Promise<void> | undefined;
 
   private constructor(client: Client, endpoint: PostgresEndpoint, timeoutMs: number) {
@@ -77,10 +83,11 @@ export class PostgresSession {
     this.endpoint = endpoint;
     this.#timeoutMs = timeoutMs;
     client.on("notice", ({ code, message }) => {
-      // Texts and severities are translated. SQLSTATE class 01 contains the warnings.
+      // Recognize warnings by their SQLSTATE class, 01, because the server may translate texts and severities.
       if (code?.startsWith("01")) this.#warning = message;
     });
-    // The server may end an idle session, as after idle_session_timeout. It is then replaced.
+    // The server may end an idle session, for example after idle_session_timeout. Mark it as closed, so that
+    // `PostgresClient` replaces it.
     for (const event of ["error", "end"])
       client.on(event as "end", () => {
         this.#isOpen = false;
@@ -92,8 +99,9 @@ export class PostgresSession {
     const { timeoutMs, replicatedExternally } = options;
     const session = new PostgresSession(await connectPostgres(endpoint, options), endpoint, timeoutMs);
     try {
-      // A process that died while it waited for a lock must not keep the server busy, and a lock is only ever held by
-      // a write that waits for a standby. The lock's limit is shorter, because it would have no effect otherwise.
+      // Set statement_timeout and lock_timeout, so that a statement whose client has died does not keep waiting for a
+      // lock. (Only a write that waits for a standby holds a lock for long.) lock_timeout must be the shorter one to
+      // have any effect.
       const [found] = await session.run<ServerSettings>(serverSettingsSql, [
         `${timeoutMs}`,
         `${Math.ceil(timeoutMs / 2)}`,
@@ -112,8 +120,8 @@ export class PostgresSession {
   }
 
   /**
-   * Runs one statement, or several without parameters, in a transaction of its own. Resolves when the synchronous standbys
-   * have confirmed it. After a rejection the session must be closed.
+   * Runs one statement, or several without parameters, in its own transaction. Resolves when the synchronous standbys
+   * have confirmed it. If it rejects, the caller must close the session.
    */
   async run<Row>(text: string, values: readonly unknown[] = []): Promise<readonly Row[]> {
     this.#warning = undefined;
@@ -140,7 +148,8 @@ export class PostgresSession {
 
   close(): void {
     this.#isOpen = false;
-    // A pooler passes on a request to cancel only while the statement's client is connected.
+    // Disconnect only after a pending cancellation is done: a connection pooler forwards a cancel request only while
+    // the statement's client is connected.
     Promise.resolve(this.#cancelling)
       .then(() => this.#client.end())
       .catch(() => undefined);
@@ -157,8 +166,9 @@ export class PostgresSession {
   }
 
   /**
-   * The server does not notice a closed connection while it waits for a standby. If all standbys are down, retries would
-   * use up its connections, so the wait is cancelled.
+   * Cancels the running statement after a timeout, and returns the error to report. Closing the connection would not be
+   * enough: the server does not notice that while it waits for a standby, so with all standbys down, retries would use
+   * up its connections.
    */
   #giveUp(): PostgresError {
     this.#cancelling = cancelStatement(this.endpoint, this.#client, this.#timeoutMs);
@@ -167,7 +177,10 @@ export class PostgresSession {
   }
 }
 
-/** The protocol's CancelRequest. The server expects no TLS, and closes the connection instead of answering. */
+/**
+ * Sends PostgreSQL's CancelRequest message for the client's running statement. It goes over a new connection without
+ * TLS, which the server closes without a reply.
+ */
 async function cancelStatement(
   { host, port }: PostgresEndpoint,
   client: Client,

@@ -16,7 +16,9 @@ const settings = [
   "search_path = other, pg_catalog",
 ];
 
-test("the driver works despite unusual settings of its PostgreSQL role", { skip }, async (t) => {
+test("the PostgreSQL driver works even if its database role has unusual default settings", {
+  skip,
+}, async (t) => {
   const cluster = await PostgresCluster.start("single");
   t.after(() => cluster.close());
   const server = cluster.server("single");
@@ -29,25 +31,33 @@ test("the driver works despite unusual settings of its PostgreSQL role", { skip 
   const url = `postgres://market:x@127.0.0.1:${server.port}/postgres`;
   const external = `${url}?replication=external`;
 
-  await t.test("role settings do not change the stored data", async (t) => {
-    const engine = open(t, external);
-    assert.ok(await engine.write(firstRecord, firstChunk));
-    const [chunk] = await engine.chunks(logIndex(0), 1);
-    assert.deepEqual([...(chunk?.payloads[0] ?? [])], [...(firstChunk.payloads[0] ?? [])]);
-    await engine.putRecord("a\\", "é € \\'");
-    assert.deepEqual(await engine.records("a\\"), new Map([["a\\", "é € \\'"]]));
-  });
+  await t.test(
+    "binary and non-ASCII data is read back unchanged, despite the PostgreSQL role's encoding and escaping settings",
+    async (t) => {
+      const engine = open(t, external);
+      assert.ok(await engine.write(firstRecord, firstChunk));
+      const [chunk] = await engine.chunks(logIndex(0), 1);
+      assert.deepEqual([...(chunk?.payloads[0] ?? [])], [...(firstChunk.payloads[0] ?? [])]);
+      await engine.putRecord("a\\", "é € \\'");
+      assert.deepEqual(await engine.records("a\\"), new Map([["a\\", "é € \\'"]]));
+    },
+  );
 
-  await t.test("role settings do not turn a write conflict into an error", async (t) => {
-    const rival = new Client({ connectionString: url });
-    await rival.connect();
-    t.after(() => rival.end());
-    await rival.query("BEGIN; UPDATE bazaar.state SET sequence = 2");
-    const write = open(t, external).write({ ...firstRecord, sequence: 2 }, undefined);
-    await until(async () => (await count("SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock'")) > 0);
-    await rival.query("COMMIT");
-    assert.equal(await write, false);
-  });
+  await t.test(
+    "a conflicting write returns false instead of failing, even if the PostgreSQL role defaults to serializable isolation",
+    async (t) => {
+      const rival = new Client({ connectionString: url });
+      await rival.connect();
+      t.after(() => rival.end());
+      await rival.query("BEGIN; UPDATE bazaar.state SET sequence = 2");
+      const write = open(t, external).write({ ...firstRecord, sequence: 2 }, undefined);
+      await until(
+        async () => (await count("SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock'")) > 0,
+      );
+      await rival.query("COMMIT");
+      assert.equal(await write, false);
+    },
+  );
 
   await t.test("the driver reconnects after the server ends an idle session", async (t) => {
     const engine = open(t, `${external}&application_name=idle&options=-c%20idle_session_timeout%3D500`);
@@ -64,34 +74,38 @@ test("the driver works despite unusual settings of its PostgreSQL role", { skip 
     await until(
       async () => (await count(`SELECT WHERE current_setting('synchronous_standby_names') = '${names}'`)) > 0,
     );
-    // Commits wait only once the checkpointer has read the setting.
+    // Force a checkpoint: commits start to wait for standbys only after the checkpointer has read the new setting.
     await cluster.query(server, "CHECKPOINT");
   };
   const waiting = "FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
-  // This function hides PostgreSQL's own, so what the driver sets for the whole session is lost, as behind a pooler.
+  // Shadow PostgreSQL's `set_config` with a no-op, so that the driver's session-wide settings are lost, as they would
+  // be behind a connection pooler.
   await sql("CREATE FUNCTION other.set_config(text, text, boolean) RETURNS text LANGUAGE sql AS 'SELECT $2'");
   await setStandbys("nobody");
 
-  await t.test("role settings do not hide that a wait for the standby was cancelled", async (t) => {
-    const engine = open(t, url);
-    for (const ask of [
-      () => engine.write({ ...firstRecord, sequence: 3 }, undefined),
-      () => engine.read(),
-      () => engine.chunks(logIndex(0), 1),
-      () => engine.removeChunks(logIndex(1)),
-      () => engine.putRecord("b", ""),
-      () => engine.addRecord("b", ""),
-      () => engine.records(""),
-      () => engine.removeRecord("b"),
-    ])
-      await Promise.all([
-        assert.rejects(ask(), /does not confirm a write: canceling wait for synchronous replication/),
-        until(async () => (await count(`SELECT pg_cancel_backend(pid) ${waiting}`)) > 0),
-      ]);
-  });
+  await t.test(
+    "a request fails if its wait for the standby is cancelled, even if the PostgreSQL role suppresses warnings",
+    async (t) => {
+      const engine = open(t, url);
+      for (const ask of [
+        () => engine.write({ ...firstRecord, sequence: 3 }, undefined),
+        () => engine.read(),
+        () => engine.chunks(logIndex(0), 1),
+        () => engine.removeChunks(logIndex(1)),
+        () => engine.putRecord("b", ""),
+        () => engine.addRecord("b", ""),
+        () => engine.records(""),
+        () => engine.removeRecord("b"),
+      ])
+        await Promise.all([
+          assert.rejects(ask(), /does not confirm a write: canceling wait for synchronous replication/),
+          until(async () => (await count(`SELECT pg_cancel_backend(pid) ${waiting}`)) > 0),
+        ]);
+    },
+  );
 
   await t.test(
-    "role settings do not hide that the wait ended because the list of standbys was cleared",
+    "a write that is waiting for a standby fails if synchronous_standby_names is cleared meanwhile",
     async (t) => {
       const write = open(t, url).write({ ...firstRecord, sequence: 4 }, undefined);
       await Promise.all([

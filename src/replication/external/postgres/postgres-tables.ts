@@ -2,7 +2,9 @@
 import { type PostgresSession, synchronousCommitSql } from "./postgres-session.ts";
 
 export interface PostgresTables {
-  /** One row: the record, and its sequence, which is 0 before the first write. */
+  /**
+   * The table with a single row that holds the log record and its sequence number, which is 0 before the first write.
+   */
   readonly state: string;
   /** The table of chunks, keyed by each chunk's last log index, so that one lookup finds the chunk of any entry. */
   readonly chunks: string;
@@ -18,8 +20,8 @@ export function tablesIn(schema: string): PostgresTables {
 }
 
 /**
- * An arbitrary key for an advisory lock. Replicas start together, and `IF NOT EXISTS` alone fails if two of them create
- * the same table.
+ * An arbitrary id for the advisory lock that is held while creating the tables. Replicas start together, and `IF NOT
+ * EXISTS` alone fails if two of them create the same table at once.
  */
 const creationLock = 4_122_409_853;
 

@@ -1,6 +1,6 @@
 /**
- * A group that a scenario controls step by step. Messages wait until they are delivered or dropped, writes until they
- * are persisted, and time stands still until it is advanced.
+ * A simulated Raft group that a scenario file controls step by step. Messages wait until they are delivered or dropped,
+ * writes wait until they are persisted, and time stands still until it is advanced.
  */
 import { assert, present } from "../../../lib/assert.ts";
 import { logIndex, type ReplicaId, replicaId, term } from "../../../lib/units.ts";
@@ -26,16 +26,16 @@ class Node {
   raft: Raft | undefined;
   incarnation = 0;
   hardState: HardState = { term: term(0), votedFor: undefined };
-  /** `entries[0]` follows this entry. */
+  /** The last compacted entry on this replica's simulated disk. `entries[0]` is the entry after it. */
   base: LogBase = zeroBase;
-  /** The members as of the base. */
+  /** The membership that was in force at the entry `base`. */
   members: Membership | undefined;
   entries: Entry[] = [];
   doubtful = false;
   recovering = false;
   stateMachineReady = true;
   writes: Write[] = [];
-  /** While true, writes become durable only by command. */
+  /** While true, writes become durable only by the scenario's explicit `persist` command. */
   diskHangs = false;
   fetches: Fetch[] = [];
 
@@ -47,7 +47,7 @@ class Node {
 
 /** What a replica has lost when it restarts. */
 export interface Damage {
-  /** The number of entries cut with a torn tail. */
+  /** How many entries are lost from the end of the log, as in a torn write. */
   readonly lost: number;
   /** `wiped`: the log, the term and the vote are lost. `stateless`: the state machine's state is lost. */
   readonly wiped: boolean;
@@ -70,7 +70,7 @@ export class Group {
   #now = 0;
   #output: string[] = [];
 
-  /** `size`: the number of members. `spare`: the number of further nodes, which are not members. */
+  /** `size` is the number of members. `spare` is the number of extra replicas that run but are not members yet. */
   constructor(size: number, spare: number, tailBytes: number, leaseMs: number) {
     this.#tailBytes = tailBytes;
     this.#leaseMs = leaseMs;
@@ -80,7 +80,7 @@ export class Group {
     for (const node of this.#nodes) this.#start(node);
   }
 
-  /** The trace since the last call. */
+  /** Returns the trace lines that were printed since the last call. */
   takeOutput(): string[] {
     const output = this.#output;
     this.#output = [];
@@ -129,7 +129,7 @@ export class Group {
     this.#step(this.#node(id), { kind: "lease-ended", holder });
   }
 
-  /** The node's store includes everything up to `index` durably, so its log is compacted up to there. */
+  /** Compacts the log of the replica `id` up to `index`, as if its store had durably applied those entries. */
   compact(id: number, index: number): void {
     const node = this.#node(id);
     const base = this.#baseAt(node, index);
@@ -139,14 +139,20 @@ export class Group {
     this.#step(node, { kind: "compacted", base });
   }
 
-  /** Install a snapshot of `source`, which includes everything that `source` has delivered. */
+  /**
+   * Installs a snapshot from the replica `source` on the replica `id`. It includes every entry that `source` has
+   * delivered.
+   */
   restore(id: number, source: number): void {
     const from = this.#node(source);
     const { delivered } = present(from.raft, "it runs");
     this.#step(this.#node(id), { kind: "restored", base: this.#baseAt(from, delivered) });
   }
 
-  /** Deliver the messages that are waiting now, but not the messages that result. Returns how many. */
+  /**
+   * Delivers the queued messages that match `link`, but not the replies that they cause. Returns how many messages
+   * matched.
+   */
   deliver(link: Link): number {
     const messages = this.#take(link);
     for (const message of messages) {
@@ -157,7 +163,10 @@ export class Group {
     return messages.length;
   }
 
-  /** Deliver what node `id` sent and was sent before the last tick. */
+  /**
+   * Simulates a slow replica: delivers the messages from and to `id` that are still queued from the last tick, and
+   * completes its writes. The id 0 means that no replica is slow.
+   */
   deliverLate(id: number): void {
     if (id === 0) return;
     this.deliver({ from: id, to: undefined, kind: undefined });
@@ -236,7 +245,10 @@ export class Group {
     this.#start(node);
   }
 
-  /** Among `ids`, deliver all messages and make all writes durable until nothing more follows. Time stands still. */
+  /**
+   * Delivers messages and completes writes among the replicas `ids` (all, if empty) until nothing is left to do. The
+   * clock does not advance.
+   */
   stabilize(ids: readonly number[]): void {
     for (let turns = 0; ; turns++) {
       assert(turns < 1_000, "it comes to rest");
@@ -273,7 +285,7 @@ export class Group {
     }
   }
 
-  /** What a leader knows about its followers. */
+  /** Prints the replication progress that the leader `id` has recorded for each follower. */
   progress(id: number): void {
     for (const [peer, progress] of present(this.#node(id).raft?.leaderState, "it leads").progress) {
       const { mode, match, next, inFlight, inFlightBytes } = progress;
@@ -283,7 +295,7 @@ export class Group {
     }
   }
 
-  /** The members according to each node's log. */
+  /** Prints the membership according to each running replica's log. */
   members(): void {
     for (const { id, raft } of this.#nodes)
       if (raft !== undefined) this.#say(`${id} members ${describeMembers(raft.log.members)}`);

@@ -1,27 +1,30 @@
 /**
- * The content of a simulated file: its bytes as the operating system's cache has them, and for each sector
- * that was written but not synced, what the disk still holds.
+ * The content of a simulated file. It keeps the bytes as the operating system's page cache has them and, for each
+ * sector that was written but not synced, the old bytes that the disk still holds.
  */
 import type { Random } from "../../../lib/random.ts";
 
 /** A sector is written completely or not at all. */
 const sectorBytes = 512;
-/** The buffer size that is kept for later writes; a larger buffer is freed. */
+/** After a sync, the buffer of old sector contents is kept for reuse up to this size. A larger one is freed. */
 const undoBufferBytesMax = 16 * 1024;
-/** Used instead of an offset for a sector of zeros. */
+/** A special offset in `#unsynced`, which means that the sector's old content is all zeros. */
 const allZeros = -1;
 
 export class CrashContent {
   #bytes = new Uint8Array(0);
   #length = 0;
-  /** Sectors written since the last sync, with the offset in `#before` of what the disk still holds. */
+  /** Maps each sector written since the last sync to the offset in `#before` of its old content. */
   readonly #unsynced = new Map<number, number>();
-  /** One shared buffer, because allocating one for each sector would dominate the cost of a write. */
+  /**
+   * The old contents of all unsynced sectors. They share one buffer, because allocating one per sector would dominate
+   * the cost of a write.
+   */
   #before = new Uint8Array(4 * sectorBytes);
   #beforeLength = 0;
   /**
-   * What the disk still holds for sectors that the cache considers clean after a failed sync. Only another write brings
-   * them to the disk.
+   * The old on-disk contents of sectors whose sync failed. The page cache now considers those sectors clean, so they
+   * reach the disk only if they are written again.
    */
   readonly #forgotten = new Map<number, Uint8Array>();
   #syncedLength = 0;
@@ -30,7 +33,7 @@ export class CrashContent {
     return this.#length;
   }
 
-  /** A view of the bytes, for inspection and for damaging them. */
+  /** A mutable view of the file's bytes, so that tests can inspect or corrupt them. */
   get bytes(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }
@@ -44,7 +47,7 @@ export class CrashContent {
 
   write(bytes: Uint8Array, position: number): void {
     const end = position + bytes.length;
-    // Sectors after this one were never written.
+    // Sectors from this number on lie beyond the end of the file, so their old content is all zeros.
     const known = Math.ceil(this.#length / sectorBytes);
     if (end > this.#bytes.length) this.#grow(end);
     for (let sector = Math.floor(position / sectorBytes); sector * sectorBytes < end; sector++) {
@@ -55,7 +58,7 @@ export class CrashContent {
     if (end > this.#length) this.#length = end;
   }
 
-  /** Grow by whole sectors, so that any sector can be restored. */
+  /** Grows the buffer by whole sectors, so that a power failure can roll back any sector. */
   #grow(needed: number): void {
     const wanted = Math.max(needed, this.#bytes.length * 2);
     const grown = new Uint8Array(Math.ceil(wanted / sectorBytes) * sectorBytes);
@@ -63,7 +66,7 @@ export class CrashContent {
     this.#bytes = grown;
   }
 
-  /** Save what the disk holds in place of a sector that is about to be written. */
+  /** Saves the on-disk content of a sector that is about to be overwritten. Returns its offset in `#before`. */
   #keep(sector: number): number {
     const at = this.#beforeLength;
     this.#beforeLength += sectorBytes;
@@ -79,7 +82,7 @@ export class CrashContent {
     return at;
   }
 
-  /** Returns a view of the saved sector at this offset. */
+  /** Returns the old content of a sector, which `#keep` saved at the offset `at`. */
   #kept(at: number): Uint8Array {
     return at === allZeros ? new Uint8Array(sectorBytes) : this.#before.subarray(at, at + sectorBytes);
   }
@@ -95,7 +98,7 @@ export class CrashContent {
     this.#syncedLength = this.#length;
   }
 
-  /** A sync failed: the cache now considers the sectors clean, and no later sync writes them. */
+  /** Simulates a failed sync: the page cache now considers the unsynced sectors clean, so no later sync writes them. */
   forget(): void {
     for (const [sector, at] of this.#unsynced) this.#forgotten.set(sector, this.#kept(at).slice());
     this.#markSynced();
@@ -121,7 +124,7 @@ export class CrashContent {
     this.#settle();
   }
 
-  /** Cut the file off here, on the disk too. The rest counts as synced. */
+  /** Truncates the file to `length`, and treats the remaining bytes as synced. */
   truncate(length: number): void {
     this.#length = Math.min(this.#length, length);
     this.#settle();

@@ -1,8 +1,8 @@
 /**
- * An in-memory file system that simulates the faults of real disks, for tests and the simulator. A power
- * failure keeps any subset of the unsynced sectors, and only the first few of the unsynced directory changes.
- * Calls can be made to fail, the disk can be full, and the process can die between any two calls. Random
- * numbers and the duration of calls are arguments, so a seed can be replayed.
+ * An in-memory file system that simulates the faults of real disks, for tests and the simulator. A power failure keeps
+ * a random subset of the unsynced sectors, and a random prefix of the unsynced directory changes. Calls can be made to
+ * fail, the disk can be full, and the process can die between any two calls. The random generator and the timing of
+ * calls are injected, so a seed can be replayed.
  */
 import { dirname } from "node:path";
 import type { Random } from "../../../lib/random.ts";
@@ -13,12 +13,12 @@ import { CrashContent } from "./crash-content.ts";
 export type Operation = keyof WalFiles | keyof WalFile;
 
 /**
- * Runs `run` once, later, and never within the call itself. The operation is carried out and answered at that
- * moment.
+ * Decides when a simulated file operation happens. It must call `run` once, asynchronously; `run` performs the
+ * operation and settles its promise.
  */
 export type CallScheduler = (operation: Operation, run: () => void) => void;
 
-/** A change of file names that a power failure may undo. */
+/** The creation, renaming or removal of a file, which a power failure may undo until its directory is synced. */
 interface NameChange {
   readonly directory: string;
   undo(): void;
@@ -32,25 +32,25 @@ export class CrashFiles implements WalFiles {
   readonly #scheduleCall: CallScheduler;
   readonly #names = new Map<string, CrashContent>();
   #unsynced: NameChange[] = [];
-  /** Counts the incarnations of the simulated process. Calls of an earlier incarnation are never answered. */
+  /** Increases with each simulated crash. Calls that were made before the last crash never settle. */
   #incarnation = 1;
-  /** Operations of the current incarnation that are not carried out yet. */
+  /** The file operations that were requested since the last crash, but have not been performed yet. */
   readonly #underWay = new Set<() => unknown>();
   #callsLeft = Number.POSITIVE_INFINITY;
   #died: () => void = () => {};
 
-  /** The total size of all files. Writes that would exceed it fail. */
+  /** The disk's size in bytes. A write fails with ENOSPC if the files would exceed it. */
   capacity = Number.POSITIVE_INFINITY;
-  /** Whether `freeBytes` reports the remaining capacity. It does not see a quota, for example. */
+  /** If false, `freeBytes` reports unlimited space even when the disk is full, as happens with a user quota. */
   reportsFreeBytes = true;
-  /** The process is down, and calls have no effect. */
+  /** While true, the simulated process is down: calls have no effect and never settle. */
   off = false;
   /** After a failed sync, treat the unwritten data as clean, as Linux does. */
   failedSyncForgets = false;
 
   /**
-   * Called before every operation. An error that it returns becomes the result of the operation. It may also
-   * call `die`.
+   * A fault-injection hook, called before every operation. If it returns an error, the operation fails with it. It may
+   * also call `die`.
    */
   fault: (operation: Operation) => Error | undefined = () => undefined;
 
@@ -60,7 +60,7 @@ export class CrashFiles implements WalFiles {
     this.#scheduleCall = answering;
   }
 
-  /** Let the process die after `calls` more calls. Resolves when it has died. */
+  /** Crashes the simulated process after `calls` more file operations. Resolves when it has crashed. */
   dieAfter(calls: number): Promise<void> {
     this.#callsLeft = calls;
     return new Promise((resolve) => {
@@ -69,8 +69,8 @@ export class CrashFiles implements WalFiles {
   }
 
   /**
-   * Let the process die now. What it wrote remains in the system's cache, and calls in progress may or may
-   * not still be carried out.
+   * Crashes the simulated process now. What it wrote remains in the page cache. Each operation in progress is randomly
+   * performed or dropped.
    */
   die(): void {
     for (const act of this.#underWay) if (this.#random() < 0.5) runIgnoringErrors(act);
@@ -80,7 +80,7 @@ export class CrashFiles implements WalFiles {
     this.#died();
   }
 
-  /** Let the process die in a power failure. */
+  /** Simulates a power failure: the process crashes, and unsynced data is lost at random. */
   losePower(): void {
     this.die();
     const kept = Math.floor(this.#random() * (this.#unsynced.length + 1));
@@ -100,7 +100,7 @@ export class CrashFiles implements WalFiles {
     return content;
   }
 
-  /** The bytes of a file, for inspection and for damaging them. */
+  /** A mutable view of a file's bytes, so that tests can inspect or corrupt them. */
   bytes(path: string): Uint8Array {
     return this.#content(path).bytes;
   }
@@ -118,7 +118,7 @@ export class CrashFiles implements WalFiles {
   /** Delete a file or a whole directory, permanently. */
   wipe(path: string): void {
     const isBelow = (name: string): boolean => name === path || name.startsWith(`${path}/`);
-    // Unsynced changes under this path must not bring deleted files back.
+    // Drop the pending undo records under this path, so that a power failure cannot bring the deleted files back.
     this.#unsynced = this.#unsynced.filter(({ directory }) => directory !== path && !isBelow(directory));
     for (const name of this.#names.keys()) if (isBelow(name)) this.#names.delete(name);
   }
@@ -147,8 +147,8 @@ export class CrashFiles implements WalFiles {
   }
 
   /**
-   * Carry out the operation and answer later. The process may die before the operation, after it, or before
-   * the answer; then nobody is answered. `content`: the file that is synced.
+   * Schedules a file operation, and returns the promise of its result. If the simulated process crashes first, the
+   * promise never settles, whether or not the operation was performed. For a sync, `content` is the file being synced.
    */
   #call<T>(incarnation: number, operation: Operation, act: () => T, content?: CrashContent): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -277,7 +277,7 @@ export class CrashFiles implements WalFiles {
   }
 }
 
-/** Errors are ignored, because nobody would hear of them. */
+/** Performs an operation of a crashed process. Errors are ignored, because there is no caller left to receive them. */
 function runIgnoringErrors(act: () => unknown): void {
   try {
     act();
