@@ -7,7 +7,10 @@ import { hasBazaarError, parseBatch, parseBody, parseRefusal, reasonIn } from ".
 import type { Answered, FinalReply } from "./sender.ts";
 import type { Refused } from "./types.ts";
 
-/** These refusals have the status 403, but are about a buyer's ticket and not about the caller's credentials. */
+/**
+ * These refusals have the status 403, but are about a buyer's waiting-room ticket and not about the caller's
+ * credentials.
+ */
 const ticketReasons: ReadonlySet<string | undefined> = new Set(["not-admitted", "invalid-ticket"]);
 
 /** Parses the data in the reply to a read. */
@@ -29,7 +32,7 @@ export function readOptionalData<T>(
   return undefined;
 }
 
-/** The result of a change: data, or a refusal by the service. */
+/** Converts the final reply to a write request into its result: the parsed data, or the service's refusal. */
 export function changeResult<T>(reply: FinalReply, key: string, parse: (body: Fields) => T): T | Refused {
   const { answer } = reply;
   if (answer.status !== 200) return refusalOf(reply, key);
@@ -37,8 +40,8 @@ export function changeResult<T>(reply: FinalReply, key: string, parse: (body: Fi
 }
 
 /**
- * Returns the refusal in a reply whose status is not 200. Throws if the reply is anything else. `key` is a write's
- * idempotency key.
+ * Returns the refusal in a reply whose status is not 200. Throws a `ClientFailure` if the reply is not a refusal by the
+ * market. `key` is the idempotency key, if the request is a write.
  */
 export function refusalOf({ answer, first }: FinalReply, key: string | undefined): Refused {
   const { status } = answer;
@@ -61,7 +64,7 @@ export function refusalOf({ answer, first }: FinalReply, key: string | undefined
 
 /**
  * Whether every order of a batch has a final result. If some have 503 or 504 instead, sending the whole batch again
- * with the same key completes them.
+ * with the same idempotency key completes them.
  */
 export function isBatchWhole(body: string): boolean {
   try {
@@ -87,8 +90,9 @@ function isUnauthorised(status: number): boolean {
 }
 
 /**
- * Creates the failure for an unexpected reply. `key` is a write's idempotency key. A write certainly had no effect only
- * if it was refused and none of its attempts can have been carried out (`first`).
+ * Creates the `ClientFailure` for an unexpected reply. `key` is the idempotency key, if the request is a write. `first`
+ * says that none of its attempts can have been executed. A write's failure is definite (had no effect) only if `first`
+ * holds and the status is 4xx.
  */
 export function unexpected({ status, body }: Answered, key: string | undefined, first = true): ClientFailure {
   const code = isUnauthorised(status) ? "not-authorised" : "bad-reply";
@@ -96,7 +100,10 @@ export function unexpected({ status, body }: Answered, key: string | undefined, 
   return new ClientFailure(code, `status ${status}: ${body.slice(0, 200)}`, { definite, status, key });
 }
 
-/** Parse a body; throws a `ClientFailure` if it is malformed. `key` is a write's idempotency key. */
+/**
+ * Parses a reply's body with `read`, and throws a `ClientFailure` if it is malformed. `key` is the idempotency key, if
+ * the request is a write.
+ */
 function parseOrThrow<T>(answer: Answered, key: string | undefined, read: (body: string) => T): T {
   try {
     return read(answer.body);

@@ -1,4 +1,4 @@
-/** Retries of the client after broken connections, timeouts, 503 and 504. */
+/** Tests how the client retries after broken connections, timeouts, 503 and 504. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sampleOrder, startClientAndService } from "./client.test-support.ts";
@@ -13,7 +13,7 @@ function firstOrders(count: number, fault: Fault): FakeOptions {
   return { fault: ({ method }) => (method === "POST" && left-- > 0 ? fault : undefined) };
 }
 
-test("a change whose connection breaks after it was carried out is repeated, and carried out once", async (t) => {
+test("an item change whose reply is lost is retried, and takes effect only once", async (t) => {
   let dropped = false;
   const { client } = await startClientAndService(t, {
     fault: () => {
@@ -28,7 +28,7 @@ test("a change whose connection breaks after it was carried out is repeated, and
   assert.equal(changed.facts.replayed, true);
 });
 
-test("an order whose connection breaks after it was carried out is repeated with its key, and carried out once", async (t) => {
+test("an order whose reply is lost is retried with the same idempotency key, and placed only once", async (t) => {
   const { client, service } = await startClientAndService(t, firstOrders(2, { kind: "drop-after" }));
   const result = await client.order(sampleOrder);
   assert(result.kind === "placed");
@@ -80,7 +80,7 @@ test("after a timeout, the client does not reuse the connections that were alrea
   assert(later.length > 0 && later.every((connection) => connection > stopped));
 });
 
-test("old connections are not reused, so that all front-ends get requests", async (t) => {
+test("the client replaces a connection after a few seconds of use, so that its requests spread over all front-ends", async (t) => {
   let nowNs = 0;
   const { client, service } = await startClientAndService(t, {}, { clock: () => nowNs });
   const connections: number[] = [];
@@ -92,7 +92,7 @@ test("old connections are not reused, so that all front-ends get requests", asyn
   assert.deepEqual(connections, [1, 1, 1, 1, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2]);
 });
 
-test("after 503, a request is repeated no earlier than Retry-After says", async (t) => {
+test("after a 503, the client waits at least as long as Retry-After says before it retries", async (t) => {
   const { client, service } = await startClientAndService(
     t,
     firstOrders(1, { kind: "status", status: 503, headers: { "retry-after": "1" } }),
@@ -104,7 +104,7 @@ test("after 503, a request is repeated no earlier than Retry-After says", async 
   assert.equal(client.counters.retries503, 1);
 });
 
-test("after 504, a retry with the same key returns the outcome of the order", async (t) => {
+test("after a 504, the client retries with the same idempotency key and returns the order's outcome", async (t) => {
   const { client, service } = await startClientAndService(
     t,
     firstOrders(1, { kind: "status", status: 504, apply: true }),
@@ -116,7 +116,7 @@ test("after 504, a retry with the same key returns the outcome of the order", as
   assert.equal(client.counters.retries504, 1);
 });
 
-test("a batch is repeated as a whole while one of its orders has no result", async (t) => {
+test("the client resends a whole batch with the same idempotency key while any of its orders has a 503 or 504", async (t) => {
   const slot = (status: number) => ({ error: { code: status, reason: "some reason", message: "" } });
   const bodies = [503, 504].map((status) => JSON.stringify({ data: [slot(409), slot(status)] }));
   const { client, service } = await startClientAndService(t, {
@@ -137,7 +137,7 @@ test("a batch is repeated as a whole while one of its orders has no result", asy
   );
 });
 
-test("a batch that is still incomplete at the deadline has an unknown outcome", async (t) => {
+test("a batch that still has an order without a result at the deadline fails with outcome-unknown", async (t) => {
   const body = JSON.stringify({ data: [{ error: { code: 503, reason: "unavailable", message: "" } }] });
   const { client } = await startClientAndService(
     t,
@@ -147,7 +147,7 @@ test("a batch that is still incomplete at the deadline has an unknown outcome", 
   await assert.rejects(client.batch([sampleOrder]), { code: "outcome-unknown", definite: false });
 });
 
-test("a 503 after an attempt that may have arrived does not make the failure definite", async (t) => {
+test("a 401 or 404 after an attempt whose reply was lost is reported as a failure that may have had an effect", async (t) => {
   for (const status of [401, 404]) {
     const faults: Fault[] = [{ kind: "drop-after" }, { kind: "status", status, reason: "not-found" }];
     const { client, service } = await startClientAndService(t, { fault: () => faults.shift() });
@@ -167,8 +167,8 @@ test("reads are repeated after a lost connection and after 503", async (t) => {
   assert.equal(client.counters.ordersResent, 0);
 });
 
-test("a call that gets only 503 replies until its deadline fails definitely", async (t) => {
-  // The second delay would exceed the deadline, so the call fails before it. No attempt is aborted.
+test("an order that gets only 503 replies until its deadline fails as unreachable, and certainly had no effect", async (t) => {
+  // The second Retry-After delay would pass the deadline, so the call fails before waiting. No attempt is aborted.
   const fault = { kind: "status", status: 503, headers: { "retry-after": "1" } } as const;
   const { client } = await startClientAndService(t, { fault: () => fault }, { deadlineMs: 1_500 });
   await assert.rejects(client.order(sampleOrder), (failure) => {
@@ -180,7 +180,7 @@ test("a call that gets only 503 replies until its deadline fails definitely", as
   });
 });
 
-test("a change that loses every connection until its deadline reports an unknown outcome and its key", async (t) => {
+test("an order that loses every reply until its deadline fails with outcome-unknown, and the error has its idempotency key", async (t) => {
   const { client, service } = await startClientAndService(
     t,
     { fault: () => ({ kind: "drop-after" }) },
@@ -196,7 +196,7 @@ test("a change that loses every connection until its deadline reports an unknown
   assert.equal(service.market.orders.length, 1);
 });
 
-test("a call that still waits for a connection at its deadline fails definitely", async (t) => {
+test("an order that is still waiting for a free connection at its deadline fails, and certainly had no effect", async (t) => {
   const { client, service } = await startClientAndService(
     t,
     { fault: () => ({ kind: "hang" }) },
@@ -210,7 +210,7 @@ test("a call that still waits for a connection at its deadline fails definitely"
   assert(definite > 0 && definite <= calls.length - service.requests.length);
 });
 
-test("refused connections are a definite failure", async () => {
+test("an order whose connections are all refused fails as unreachable, and certainly had no effect", async () => {
   const service = await startFakeService();
   await service.close();
   const client = new BazaarClient({ url: service.url, resource: "stocks", deadlineMs: 400 });
@@ -225,7 +225,7 @@ test("refused connections are a definite failure", async () => {
   }
 });
 
-test("a long poll for changes does not time out within the requested wait", async (t) => {
+test("a long poll of the change feed does not time out before its requested wait has passed", async (t) => {
   const faults: Fault[] = [{ kind: "hang" }];
   const { client } = await startClientAndService(
     t,
@@ -237,7 +237,7 @@ test("a long poll for changes does not time out within the requested wait", asyn
   assert(facts.endNs - facts.startNs >= 1_030e6);
 });
 
-test("`close` fails all pending and later calls", async (t) => {
+test("closing the client makes all pending and later calls fail", async (t) => {
   const { client, service } = await startClientAndService(
     t,
     { fault: () => ({ kind: "hang" }) },

@@ -5,7 +5,7 @@ import { sampleOrder, startClientAndService } from "./client.test-support.ts";
 import { BazaarClient } from "./client.ts";
 import type { OrderFilter } from "./types.ts";
 
-test("an item is read by name and by id, with the reply's metadata", async (t) => {
+test("the client reads an item by name and by id, and reports the reply's status and log position", async (t) => {
   const { client } = await startClientAndService(t, {});
   const byName = await client.item("BoarCo");
   const byId = await client.item(2);
@@ -17,12 +17,12 @@ test("an item is read by name and by id, with the reply's metadata", async (t) =
   assert(byName.facts.endNs > byName.facts.startNs);
 });
 
-test("an unknown item is returned as missing", async (t) => {
+test('reading an unknown item returns the result "missing" instead of throwing', async (t) => {
   const { client } = await startClientAndService(t, {});
   assert.equal((await client.item("no such")).kind, "missing");
 });
 
-test("a client without a `resource` option finds the item path", async (t) => {
+test("a client without the `resource` option discovers the URL path of the market's items by itself", async (t) => {
   const { service } = await startClientAndService(t, {});
   const client = new BazaarClient({ url: service.url });
   t.after(() => client.close());
@@ -32,7 +32,7 @@ test("a client without a `resource` option finds the item path", async (t) => {
   assert.equal(service.requests.filter(({ path }) => path.startsWith("/api/-/")).length, 1);
 });
 
-test("the known item paths are tried if a proxy guards `/cluster` of an older service", async (t) => {
+test("if a proxy forbids `/cluster` on an older service, the client finds the items' URL path by trying the built-in ones", async (t) => {
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => (path === "/api/cluster" ? { kind: "status", status: 403 } : undefined),
   });
@@ -49,14 +49,14 @@ function hurried(t: TestContext, url: string): BazaarClient {
   return client;
 }
 
-test("the known item paths are tried if the service cannot report its own", async (t) => {
+test("if `/cluster` answers only 503, the client finds the items' URL path by trying the built-in ones", async (t) => {
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => (path === "/api/cluster" ? { kind: "status", status: 503 } : undefined),
   });
   assert.equal(await hurried(t, service.url).resource(), "stocks");
 });
 
-test("the client waits for the service to report a custom item path", async (t) => {
+test("if no built-in path for items exists, the client retries `/cluster` until it reports the market's own path", async (t) => {
   const cluster = { market: "garden", resource: "plants", leader: null, term: 1, processes: [] };
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => {
@@ -68,7 +68,7 @@ test("the client waits for the service to report a custom item path", async (t) 
   assert.equal(await hurried(t, service.url).resource(), "plants");
 });
 
-test("all items are read page by page, and each page only when it is needed", async (t) => {
+test("the client reads all items page by page, and fetches a page only when the iteration reaches it", async (t) => {
   const { client, service } = await startClientAndService(t, {});
   const page = await client.items({ limit: 2 });
   assert.equal(page.items.length, 2);
@@ -83,7 +83,7 @@ test("all items are read page by page, and each page only when it is needed", as
   assert.equal(service.requests.length, before + 1);
 });
 
-test("items are filtered by topic and by text", async (t) => {
+test("the client filters the list of items by topic and by search text", async (t) => {
   const { client } = await startClientAndService(t, { topics: ["sea", "land"] });
   const names = async (filter: { readonly topic?: string; readonly q?: string }): Promise<string[]> =>
     (await client.allItems(filter)).map(({ name }) => name);
@@ -108,7 +108,7 @@ test("orders are listed in pages, newest first, and can be filtered by item or n
   assert.equal((await client.orders({ before: next, limit: 1 })).orders[0]?.number, 2);
 });
 
-test("an item is added, repriced and restocked, each change with an idempotency key", async (t) => {
+test("the client adds, reprices and restocks an item, and sends each request with its own idempotency key", async (t) => {
   const { client, service } = await startClientAndService(t, {});
   const added = await client.addItem({ name: "CowCo", priceMinor: 100, quantity: 3 });
   assert(added.kind === "changed");
@@ -130,7 +130,7 @@ test("an item is added, repriced and restocked, each change with an idempotency 
   );
 });
 
-test("some units of an order are taken back, and the order lists them", async (t) => {
+test("returning some units of an order restocks them, and the order lists the return", async (t) => {
   const { client, service } = await startClientAndService(t, {});
   const placed = await client.order({ name: "FishCo", quantity: 3 });
   assert(placed.kind === "placed");
@@ -143,7 +143,7 @@ test("some units of an order are taken back, and the order lists them", async (t
   assert.equal(service.market.items[0]?.quantity, 999);
 });
 
-test("erasing a customer sends as many requests as the service needs", async (t) => {
+test("forgetCustomer keeps sending requests until the service has erased everything, and adds up their results", async (t) => {
   const { client } = await startClientAndService(t, {});
   assert.partialDeepStrictEqual(await client.forgetCustomer("Ann"), {
     kind: "forgotten",
@@ -178,7 +178,7 @@ test("the client parses an item's terms of sale", async (t) => {
   assert.deepEqual(found.item, { ...data, ...none, maxPerOrder: undefined, availableUntil: undefined });
 });
 
-test("the client follows the change feed page by page, including future changes", async (t) => {
+test("the client follows the change feed page by page, and keeps waiting for changes that happen later", async (t) => {
   const { client, service } = await startClientAndService(t, {}, { consistency: "session" });
   await client.order(sampleOrder);
   await client.order(sampleOrder);
@@ -203,7 +203,7 @@ test("the client follows the change feed page by page, including future changes"
   );
 });
 
-test("each kind of change is parsed with its data, and unknown kinds are passed to the caller", async (t) => {
+test('the client parses each kind of change in the feed, and returns an unknown kind as "other"', async (t) => {
   const at = "2026-01-02T03:04:05.006Z";
   const price = { priceMinor: 100, currency: "USD" };
   const item = { id: 1, name: "Tea", ...price, quantity: 3, held: 2, volume: 0 };
@@ -253,7 +253,7 @@ test("an order is cancelled once, and its units return to stock", async (t) => {
   assert.equal(fish.item.quantity, 1_000);
 });
 
-test("only session reads request a state at least as new as the client has seen", async (t) => {
+test("with session consistency, reads ask for at least the log position that the client has seen; by default they do not", async (t) => {
   const { client, service } = await startClientAndService(t, {}, { consistency: "session" });
   await client.item("FishCo");
   await client.order(sampleOrder);
@@ -276,7 +276,7 @@ test("only session reads request a state at least as new as the client has seen"
   assert.equal(service.requests.at(-1)?.path, "/api/stocks/FishCo");
 });
 
-test("after a restore loses state that a session has seen, one read fails and later reads succeed", async (t) => {
+test("after a restore loses a position that a session client has seen, one read fails with state-lost and later reads succeed", async (t) => {
   let lost = true;
   const { client, service } = await startClientAndService(
     t,
@@ -299,7 +299,7 @@ test("a 404 for an unknown route throws, instead of reporting a missing item", a
   await assert.rejects(client.changeItem("FishCo", { delta: 1 }), { code: "bad-reply", definite: true });
 });
 
-test("a reply that the idempotency key has expired leaves the order's outcome unknown", async (t) => {
+test("if the service says that an order's idempotency key has expired, the client fails with outcome-unknown", async (t) => {
   const { client } = await startClientAndService(t, {
     fault: () => ({
       kind: "status",
@@ -370,7 +370,7 @@ test("a malformed reply throws, and leaves an order's outcome unknown", async (t
   await assert.rejects(client.order(sampleOrder), (failure) => !inspect(failure).includes("FishCo"));
 });
 
-test("a request id is sent with every retry, unless it is not a valid header value", async (t) => {
+test("the client sends the caller's X-Request-Id with every retry, and omits an id that is not a valid header value", async (t) => {
   const ids = ["first", "two\nlines", undefined];
   let faults = 1;
   const fault = () => (faults-- > 0 ? ({ kind: "drop-before" } as const) : undefined);

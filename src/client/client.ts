@@ -1,16 +1,17 @@
 /**
  * The typed client of Bazaar's public API, and an example of a careful client. `docs/client.md` is its guide.
  *
- * Each change has an `Idempotency-Key`. After a lost connection, 503 or 504 the client sends it again with the same
- * key, with back-off, until a deadline (retry.ts). Replies of the service, including refusals, are returned as
- * values. A thrown `ClientFailure` means that there was no usable reply, and says whether the change certainly had no
+ * Each write request has an `Idempotency-Key`. After a lost connection, 503 or 504 the client sends it again with the
+ * same key, with back-off, until a deadline (retry.ts). Replies of the service, including refusals, are returned as
+ * values. A thrown `ClientFailure` means that there was no usable reply, and says whether the request certainly had no
  * effect.
  *
- * The client uses the paths under `/api`, which are the same whatever dialect a server speaks besides. docs/access.md says
- * which key or token each call needs. No file of the client imports a module of Node, so it also runs in a browser.
+ * The client uses the paths under `/api`, which work even if the server also imitates a published system.
+ * docs/access.md says which API key or token each call needs. No file of the client imports a module of Node, so it
+ * also runs in a browser.
  *
- * This file lists the calls, each with its route. replies.ts reads their replies, and a call with logic of its own
- * has a file of its own.
+ * This file lists the calls, each with its route. replies.ts parses their replies, and calls that need more logic have
+ * their own files.
  */
 import { isBatchWhole } from "./answers.ts";
 import { importItems, importParcels } from "./import-items.ts";
@@ -43,14 +44,14 @@ export class BazaarClient {
     return this.#api.sender.counters;
   }
 
-  /** The highest position in any reply so far. Reads with `session` consistency are never older. */
+  /** The highest log position in any reply so far. Reads with `session` consistency never show an older state. */
   get position(): number {
     return this.#api.position;
   }
 
   /**
-   * The path of the market's items, such as `stocks`, or `-/items` for a caller who may not read `/cluster`. Requested from
-   * the service once.
+   * The URL path of the market's items, such as `stocks`, or `-/items` for a caller who may not read `/cluster`. The
+   * client asks the service only once.
    */
   resource(): Promise<string> {
     return this.#itemPath.find();
@@ -80,9 +81,9 @@ export class BazaarClient {
   }
 
   /**
-   * Streams the free and held units of an item, or of a product's variants: now, and after changes, at most a few times
-   * a second (docs/live-stock.md). The iteration never ends by itself. After its first update it reconnects through any
-   * outage.
+   * Streams the available and held units of an item, or of a product's variants: the current numbers first, and then
+   * after each change, at most a few times a second (docs/live-stock.md). The iteration never ends by itself. After the
+   * first update, the client reconnects through any outage.
    */
   liveStock(of: S.LiveSubject, options: S.Lasting = {}): AsyncGenerator<S.LiveStock, never, undefined> {
     return followStock(this.#api, of, options);
@@ -96,7 +97,10 @@ export class BazaarClient {
     return await this.#api.change("POST", `/${await this.resource()}`, item, key, reply.changedItem);
   }
 
-  /** Change an item's price, texts, terms, product or uses, or its stock at a location. Requires the scope `stock`. */
+  /**
+   * Change an item's price, texts, terms of sale, product or bundle components, or its stock at a location. Requires
+   * the scope `stock`.
+   */
   async changeItem(
     nameOrId: string | number,
     change: T.ItemChange,
@@ -118,7 +122,10 @@ export class BazaarClient {
     return await this.#api.change("PATCH", "/-/item-defaults", defaults, key, reply.changedDefaults);
   }
 
-  /** The terms that a product's variants share. `items({ product })` lists the variants. */
+  /**
+   * Read the terms of sale (limits and sale dates) that a product's variants share. `items({ product })` lists the
+   * variants.
+   */
   async product(name: string): Promise<T.ProductResult> {
     return reply.product(await this.#api.readCurrent(productPath(name)));
   }
@@ -132,7 +139,7 @@ export class BazaarClient {
     return await this.#api.change("PATCH", productPath(name), change, key, reply.changedProduct);
   }
 
-  /** All locations, in the order of their creation. */
+  /** All stock locations, oldest first. */
   async locations(): Promise<T.StockLocation[]> {
     return reply.locations(await this.#api.get("/-/locations"));
   }
@@ -142,19 +149,19 @@ export class BazaarClient {
     return await this.#api.change("POST", "/-/locations", location, key, reply.addedLocation);
   }
 
-  /** Move free units to another location, atomically for all lines. Requires the scope `stock`. */
+  /** Move available units to another location, atomically for all lines. Requires the scope `stock`. */
   async transfer(wish: T.TransferWish, key = this.#api.newKey()): Promise<T.TransferResult> {
     return await this.#api.change("POST", "/-/transfers", wish, key, reply.transferredTransfer);
   }
 
-  /** Place an order. Pass `key` only to repeat an order that failed with `outcome-unknown`. */
+  /** Place an order. Pass the idempotency key `key` only to repeat an order that failed with `outcome-unknown`. */
   async order(wish: T.OrderWish, key = this.#api.newKey()): Promise<T.OrderResult> {
     return await this.#api.change("POST", "/orders", wish, key, reply.placed);
   }
 
   /**
-   * Place many orders with one key. Each is placed or refused individually, and the batch is repeated until all have
-   * a result. `refused` means that the whole batch was refused.
+   * Place many orders under one idempotency key. Each is placed or refused individually, and the client resends the
+   * batch until all have a result. The result `refused` means that the whole batch was refused.
    */
   async batch(orders: readonly T.OrderWish[], key = this.#api.newKey()): Promise<T.BatchResult> {
     return await this.#api.change("POST", "/orders/batch", { orders }, key, reply.batch, isBatchWhole);
@@ -173,12 +180,14 @@ export class BazaarClient {
     return await this.#api.change("POST", `/orders/${number}/cancel`, body, key, reply.cancelledOrder);
   }
 
-  /** Take back some units of an order. Requires the scope `checkout`. */
+  /** Record that the customer returned some units of an order. Requires the scope `checkout`. */
   async returnUnits(number: number, wish: T.ReturnWish, key = this.#api.newKey()): Promise<T.ReturnResult> {
     return await this.#api.change("POST", `/orders/${number}/return`, wish, key, reply.returnedOrder);
   }
 
-  /** Record that units were shipped, by default all that are left. Requires the scope `checkout`. */
+  /**
+   * Record that units of an order were shipped, by default all that are still unshipped. Requires the scope `checkout`.
+   */
   async fulfillOrder(
     number: number,
     wish: O.FulfillmentWish = {},
@@ -257,7 +266,7 @@ export class BazaarClient {
     return await importParcels(this.#api, file, dryRun);
   }
 
-  /** Record a refund without goods. Bazaar moves no money. Requires the scope `checkout`. */
+  /** Record a refund for which no goods are returned. Bazaar itself moves no money. Requires the scope `checkout`. */
   async refundOrder(number: number, wish: O.RefundWish, key = this.#api.newKey()): Promise<O.RefundResult> {
     return await this.#api.change("POST", `/orders/${number}/refunds`, wish, key, reply.refundedOrder);
   }
@@ -286,14 +295,17 @@ export class BazaarClient {
     return await this.#api.change("PATCH", `/orders/${number}`, change, key, reply.changedOrder);
   }
 
-  /** Atomically take back units and order others. The result has the new order. Requires the scope `checkout`. */
+  /**
+   * Atomically return units of an order and order other units instead. The result has the new order. Requires the scope
+   * `checkout`.
+   */
   async exchange(number: number, wish: O.ExchangeWish, key = this.#api.newKey()): Promise<T.OrderResult> {
     return await this.#api.change("POST", `/orders/${number}/exchange`, wish, key, reply.placed);
   }
 
   /**
-   * Reserve units for a buyer. Nobody else can buy them until the hold is confirmed, released or expires. A buyer's
-   * hold lasts 15 minutes at most, and so does an anonymous caller's if the service has a token.
+   * Reserve units for a buyer. Nobody else can buy them until the hold is confirmed, released or expires. A hold lasts
+   * at most 15 minutes if it is made with a buyer's token, or without credentials in a market that has a token.
    */
   async hold(wish: T.HoldWish, key = this.#api.newKey()): Promise<T.HoldResult> {
     return await this.#api.change("POST", "/holds", wish, key, reply.held);
@@ -304,7 +316,10 @@ export class BazaarClient {
     return await this.#api.change("PATCH", holdPath(id), { expiresIn }, key, reply.held);
   }
 
-  /** Replace the lines of a hold, or change its metadata. Units that stay keep their price. After a refusal the hold is as it was. */
+  /**
+   * Replace the lines of a hold, or change its metadata. Units that stay in the hold keep their price. If the change is
+   * refused, the hold is unchanged.
+   */
   async changeHold(
     id: string,
     change: T.HoldChange | O.MetadataChange,
@@ -313,7 +328,10 @@ export class BazaarClient {
     return await this.#api.change("PATCH", holdPath(id), change, key, reply.held);
   }
 
-  /** Turn a hold into an order, at the prices of the hold. Once its lines have been changed, this needs its `version`. */
+  /**
+   * Turn a hold into an order, at the prices of the hold. If the hold's lines have been changed, `confirmation` must
+   * include the hold's `version`.
+   */
   async confirmHold(
     id: string,
     confirmation: T.Confirmation = {},
@@ -323,9 +341,9 @@ export class BazaarClient {
   }
 
   /**
-   * Call this from the payment provider's callback. It confirms the hold, even an ended one, and says whether the
-   * payment became an order or must be refunded. Every repetition has the same outcome, with any key. If it throws, do
-   * not refund.
+   * Call this from the payment provider's callback. It confirms the hold, even one that has expired or was released,
+   * and says whether the payment became an order or must be refunded. Repeating the call gives the same outcome, with
+   * any idempotency key. If it throws, do not refund.
    */
   async settlePayment(
     holdId: string,
@@ -340,34 +358,46 @@ export class BazaarClient {
     return await this.#api.change("DELETE", holdPath(id), undefined, key, reply.releasedHold);
   }
 
-  /** Release the oldest of the matching holds, up to 2,000 lines or one withdrawn offer. Requires the scope `checkout`. */
+  /**
+   * Release matching holds, oldest first. One call releases up to 2,000 lines, or withdraws one waiting-list offer.
+   * Requires the scope `checkout`.
+   */
   async releaseHolds(which: T.HoldRelease, key = this.#api.newKey()): Promise<T.ReleaseManyResult> {
     return await this.#api.change("POST", "/holds/release", which, key, reply.releasedHolds);
   }
 
-  /** One page of active holds, the oldest first. Requires the scope `read` or `checkout`. Buyers get their own. */
+  /**
+   * One page of active holds, the oldest first. Requires the scope `read` or `checkout`. A buyer gets only their own
+   * holds.
+   */
   async holds(filter: T.HoldFilter & { readonly after?: string } = {}): Promise<T.HoldsPage> {
     return reply.holds(await this.#api.readCurrent("/holds", { ...filter }));
   }
 
-  /** All active holds. Pages are fetched as in `eachItem`. */
+  /** All active holds. Pages are fetched as the caller iterates, so later pages may show a newer state. */
   eachHold(filter: T.HoldFilter = {}): AsyncIterable<T.Hold> {
     return eachRow("holds", (after) =>
       this.holds({ limit: pageMax, ...filter, ...(after !== undefined && { after }) }),
     );
   }
 
-  /** Finds a hold by its id, even one that has ended. An older service forgets ended holds after a day. */
+  /** Finds a hold by its id, even one that has ended. Older versions of the service delete ended holds after a day. */
   async holdById(id: string): Promise<T.HoldQueryResult> {
     return reply.hold(await this.#api.read(holdPath(id)));
   }
 
-  /** Put items behind a waiting room (docs/waiting-room.md). Like pausing, resuming and ending, it requires the scope `stock`. */
+  /**
+   * Create a sale, which puts items behind a waiting room (docs/waiting-room.md). Creating, pausing, resuming and
+   * ending a sale require the scope `stock`.
+   */
   async addSale(sale: S.NewSale, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", "/-/sales", sale, key, reply.changedSale);
   }
 
-  /** Change a sale's pacing, or move its opening if it has not opened yet. Buyers keep their places. */
+  /**
+   * Change how fast a sale admits buyers, or move its opening time if it has not opened yet. Buyers keep their places
+   * in the queue.
+   */
   async changeSale(
     name: string,
     change: S.SaleChange,
@@ -387,7 +417,7 @@ export class BazaarClient {
     );
   }
 
-  /** Admit no further buyers. Those who are admitted can still buy. */
+  /** Pause a sale, so that it admits no further buyers. Buyers who are already admitted can still buy. */
   async pauseSale(name: string, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", `${salePath(name)}/pause`, undefined, key, reply.changedSale);
   }
@@ -396,7 +426,7 @@ export class BazaarClient {
     return await this.#api.change("POST", `${salePath(name)}/resume`, undefined, key, reply.changedSale);
   }
 
-  /** End a sale. Its items can then be bought without a ticket. */
+  /** End a sale. Its items can then be bought without a waiting-room ticket. */
   async endSale(name: string, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", `${salePath(name)}/end`, undefined, key, reply.changedSale);
   }
@@ -417,31 +447,37 @@ export class BazaarClient {
     return reply.sale(await this.#api.get(salePath(name)));
   }
 
-  /** Join the queue of a sale, or ask once where a `ticket` is in it. */
+  /**
+   * Join the queue of a sale. With a `ticket` from an earlier call, ask once for that ticket's place in the queue
+   * instead.
+   */
   async queue(sale: string, request: S.QueueRequest = {}): Promise<S.QueueResult> {
     return await askQueue(this.#api, sale, request);
   }
 
   /**
-   * Poll the queue at the interval that it requests, until the buyer is admitted or the sale is sold out. After a
-   * missed admission, the buyer rejoins at the end. Once the call has a ticket, it has no deadline and survives any
-   * outage.
+   * Poll a sale's queue at the interval that the service requests, until the buyer is admitted or the sale is sold out.
+   * A buyer who misses their admission rejoins at the end of the queue. Once the call has a ticket, it has no deadline
+   * and survives any outage.
    */
   async waitInQueue(sale: string, options: S.WaitOptions = {}): Promise<S.WaitResult> {
     return await waitInQueue(this.#api, sale, options);
   }
 
-  /** Wait for an item that is sold out (docs/waiting-lists.md). Units that come back are offered as a hold with the entry's id. */
+  /**
+   * Join the waiting list for an item that is sold out (docs/waiting-lists.md). Units that become available are offered
+   * as a hold, which has the same id as the waiting-list entry.
+   */
   async joinWaitingList(wish: S.WaitingListWish, key = this.#api.newKey()): Promise<S.JoinResult> {
     return await this.#api.change("POST", "/-/waiting-list", wish, key, reply.joinedEntry);
   }
 
-  /** Remove an entry that still waits. To decline an offer, use `releaseHold`. */
+  /** Remove a waiting-list entry that has no offer yet. To decline an offer, use `releaseHold`. */
   async leaveWaitingList(id: string, key = this.#api.newKey()): Promise<S.LeaveResult> {
     return await this.#api.change("DELETE", entryPath(id), undefined, key, reply.leftEntry);
   }
 
-  /** Remove up to 1,000 matching entries. Requires the scope `checkout`. */
+  /** Remove up to 1,000 matching waiting-list entries. Requires the scope `checkout`. */
   async removeWaitingListEntries(
     which: S.WaitingListRemoval,
     key = this.#api.newKey(),
@@ -462,21 +498,27 @@ export class BazaarClient {
     return reply.entryOrOffer(await this.#api.readCurrent(entryPath(id)));
   }
 
-  /** One page of the entries that wait, the oldest first. Buyers get their own. */
+  /** One page of the waiting-list entries that still wait, the oldest first. A buyer gets only their own entries. */
   async waitingList(
     filter: S.WaitingListFilter & { readonly after?: string } = {},
   ): Promise<S.WaitingListPage> {
     return reply.entries(await this.#api.readCurrent("/-/waiting-list", { ...filter }));
   }
 
-  /** All entries that wait. Pages are fetched as in `eachItem`. */
+  /**
+   * All waiting-list entries that still wait. Pages are fetched as the caller iterates, so later pages may show a newer
+   * state.
+   */
   eachWaitingListEntry(filter: S.WaitingListFilter = {}): AsyncIterable<T.WaitingListEntry> {
     return eachRow("entries", (after) =>
       this.waitingList({ limit: pageMax, ...filter, ...(after !== undefined && { after }) }),
     );
   }
 
-  /** If the service has a token, the customer and reference are shown only with that token or with the order's `secret`. */
+  /**
+   * Find an order by its number. If the service is protected by a token, the order's customer and reference are shown
+   * only with that token or with the order's `secret`.
+   */
   async orderByNumber(number: number, secret?: string): Promise<T.OrderQueryResult> {
     const headers = secret === undefined ? {} : { "order-secret": secret };
     return reply.order(await this.#api.read(`/orders/${number}`, {}, headers));
@@ -492,12 +534,15 @@ export class BazaarClient {
     return reply.salesReport(await this.#api.readCurrent("/-/reports/sales", { ...filter }));
   }
 
-  /** One page of orders, the newest first. Requires the scope `read`, or `checkout` with a `customer`. Buyers get their own. */
+  /**
+   * One page of orders, the newest first. Requires the scope `read`, or `checkout` with a `customer` filter. A buyer
+   * gets only their own orders.
+   */
   async orders(filter: T.OrderFilter = {}): Promise<T.OrdersPage> {
     return reply.orders(await this.#api.read("/orders", { ...filter }));
   }
 
-  /** All orders, the newest first. Pages are fetched as in `eachItem`. */
+  /** All orders, the newest first. Pages are fetched as the caller iterates, so later pages may show a newer state. */
   eachOrder(filter: T.OrderFilter = {}): AsyncIterable<T.Order> {
     return eachRow("orders", (before) =>
       this.orders({ limit: pageMax, ...filter, ...(before !== undefined && { before }) }),
@@ -505,8 +550,8 @@ export class BazaarClient {
   }
 
   /**
-   * Erase a customer's name, references and metadata from their orders and holds. Requires the scope `admin`. It
-   * can be repeated.
+   * Erase a customer's name, references and metadata from their orders and holds. Requires the scope `admin`. The call
+   * is safe to repeat.
    */
   async forgetCustomer(customer: string): Promise<T.ForgetResult> {
     let orders = 0;
@@ -535,17 +580,17 @@ export class BazaarClient {
     }
   }
 
-  /** One page of changes, the oldest first. Requires the scope `read`. */
+  /** One page of the change feed, the oldest change first. Requires the scope `read`. */
   async changes(filter: T.ChangeFilter = {}): Promise<T.ChangesPage> {
-    // These reads are always linearizable: the service refuses other consistency.
+    // Reads of the change feed are always linearizable: the service refuses any other consistency.
     const delayMs = 1_000 * (filter.wait ?? 0);
     return reply.changes(await this.#api.readCurrent("/changes", { ...filter }, { delayMs }));
   }
 
   /**
-   * All changes, also those that are yet to happen: the iteration never ends by itself. It throws if a page cannot be
-   * read, and `closed` after `close`. To continue with what follows a change, pass its `position` as `after`; other
-   * changes at the same position are then left out.
+   * Follows the change feed, including future changes, so the iteration never ends by itself. It throws if a page
+   * cannot be read, and throws `closed` after `close`. To resume after a change, pass its `position` as `after`; this
+   * also skips any other changes at the same position.
    */
   async *eachChange(filter: Omit<T.ChangeFilter, "wait"> = {}): AsyncGenerator<T.Change, never, undefined> {
     let { after = 0 } = filter;
@@ -557,8 +602,8 @@ export class BazaarClient {
   }
 
   /**
-   * Send every further change to a URL (docs/webhooks.md). Only this result has the `secret` that signs the requests. Like
-   * the other calls about webhooks, it requires the scope `admin`.
+   * Add a webhook, which sends every further change to a URL (docs/webhooks.md). The `secret` that signs its requests
+   * is returned only by this call. All calls about webhooks require the scope `admin`.
    */
   async addWebhook(url: string, key = this.#api.newKey()): Promise<T.WebhookResult> {
     return await this.#api.change("POST", "/webhooks", { url }, key, reply.changedWebhook);
@@ -568,12 +613,15 @@ export class BazaarClient {
     return await this.#api.change("DELETE", `/webhooks/${id}`, undefined, key, reply.changedWebhook);
   }
 
-  /** Try to deliver again now, beginning with the first change that the receiver lacks. */
+  /** Make a webhook retry delivery now, beginning with the first change that its receiver has not acknowledged. */
   async resumeWebhook(id: number, key = this.#api.newKey()): Promise<T.WebhookResult> {
     return await this.#api.change("POST", `/webhooks/${id}/resume`, undefined, key, reply.changedWebhook);
   }
 
-  /** Give a webhook a new `secret`. The previous one also signs for `overlapSeconds`, by default a day. */
+  /**
+   * Give a webhook a new `secret`. Requests are also signed with the previous secret for `overlapSeconds`, by default a
+   * day.
+   */
   async rotateWebhook(
     id: number,
     options: { readonly overlapSeconds?: number } = {},
@@ -587,24 +635,24 @@ export class BazaarClient {
   }
 
   /**
-   * Add and update items from a file (docs/files.md), all rows or none: its text, or its bytes, as for a workbook. Requires the
-   * scope `stock`. Importing the same file again changes nothing.
+   * Add and update items from a file (docs/files.md). Either all rows are imported or none. Pass the file's text, or
+   * its bytes, as a workbook requires. Requires the scope `stock`. Importing the same file again changes nothing.
    */
   async importItems(file: string | Uint8Array, options: T.ImportOptions = {}): Promise<T.ImportResult> {
     return await importItems(this.#api, await this.resource(), file, options);
   }
 
-  /** Add a key (docs/access.md). Like the other calls about keys and access, it requires the scope `admin`. */
+  /** Add an API key (docs/access.md). All calls about API keys and access settings require the scope `admin`. */
   async addKey(wish: T.NewApiKey, key = this.#api.newKey()): Promise<T.NewApiKeyResult> {
     return await this.#api.change("POST", "/-/keys", wish, key, reply.addedKey);
   }
 
-  /** Revoke a key, and the buyers' tokens that it has signed. The call takes about a second. */
+  /** Revoke an API key, and the buyers' tokens that it has signed. The call takes about a second. */
   async revokeKey(id: number, key = this.#api.newKey()): Promise<T.ApiKeyResult> {
     return await this.#api.change("DELETE", `/-/keys/${id}`, undefined, key, reply.changedKey);
   }
 
-  /** Reactivate a key that a restore from a backup has suspended. */
+  /** Reactivate an API key that was suspended by a restore from a backup. */
   async resumeKey(id: number, key = this.#api.newKey()): Promise<T.ApiKeyResult> {
     return await this.#api.change("POST", `/-/keys/${id}/resume`, undefined, key, reply.changedKey);
   }
@@ -617,7 +665,7 @@ export class BazaarClient {
     return reply.access(await this.#api.get("/-/access"));
   }
 
-  /** Change the access mode or the limits. The call takes about a second. */
+  /** Change the market's access mode or its limits for callers. The call takes about a second. */
   async changeAccess(change: T.AccessChange, key = this.#api.newKey()): Promise<T.AccessResult> {
     return await this.#api.change("PATCH", "/-/access", change, key, reply.changedAccess);
   }

@@ -1,4 +1,7 @@
-/** A failure is definite only with proof: an error in Bazaar's own format, or a connection that was never made. */
+/**
+ * The client reports a failure as definite (certainly without effect) only with proof: an error in Bazaar's own format,
+ * or a connection that was never made.
+ */
 import assert from "node:assert/strict";
 import http from "node:http";
 import { test } from "node:test";
@@ -8,12 +11,12 @@ import { NodeTransport } from "./node-transport.ts";
 import { refusal, startScriptedClient } from "./scripted.test-support.ts";
 import { Sender } from "./sender.ts";
 
-/** The delay is longer than the deadline, so the client gives up at once. */
+/** Adds a Retry-After that is longer than the client's deadline, so that the client gives up at once. */
 const lasting = (answer: Answer): Answer => ({ ...answer, headers: { "retry-after": "3600" } });
 const proxyError = { status: 503, body: "upstream connect error or disconnect/reset before headers" };
 const change = { method: "POST", path: "/orders", headers: {}, body: "{}" } as const;
 
-test("a proxy's error counts neither as a definite failure nor as a refusal, whatever its status", async (t) => {
+test("after an error reply from a proxy, whatever its status, the client reports that the order may have taken effect", async (t) => {
   for (const status of [302, 401, 403, 408, 409, 429, 503])
     for (const body of [
       "",
@@ -28,7 +31,7 @@ test("a proxy's error counts neither as a definite failure nor as a refusal, wha
     }
 });
 
-test("Bazaar's own rejection is definite, unless a proxy has answered an earlier attempt", async (t) => {
+test("after Bazaar's own error reply, the client reports that the order had no effect, unless a proxy answered an earlier attempt", async (t) => {
   const reasons = { unauthorized: 401, "request-timeout": 408, "too-many-requests": 429, unavailable: 503 };
   for (const [reason, status] of Object.entries(reasons)) {
     const { client } = await startScriptedClient(t, [proxyError, lasting(refusal(status, reason))], {
@@ -39,7 +42,7 @@ test("Bazaar's own rejection is definite, unless a proxy has answered an earlier
   }
 });
 
-test("a change without a key is not repeated after a proxy's 503", async (t) => {
+test("a write request without an idempotency key is not retried after a proxy's 503", async (t) => {
   const proxy = await startFakeHttp(() => proxyError);
   t.after(() => proxy.close());
   const sender = new Sender({ url: proxy.url });
@@ -48,7 +51,7 @@ test("a change without a key is not repeated after a proxy's 503", async (t) => 
   assert.equal(proxy.requests.length, 1);
 });
 
-test("a request that only waited for a connection of the pool had no effect", async (t) => {
+test("a request that times out while waiting for a pooled connection is reported as having had no effect", async (t) => {
   const service = await startFakeHttp(
     () => proxyError,
     () => ({ kind: "hang" }),
@@ -62,7 +65,7 @@ test("a request that only waited for a connection of the pool had no effect", as
   });
 });
 
-test("a lost reply is not definite if `node:http` has no `socket` event", async (t) => {
+test("a lost reply leaves the order's outcome unknown, even if the runtime's `node:http` emits no `socket` event", async (t) => {
   const { request } = http;
   t.mock.method(http, "request", (options: http.RequestOptions) => {
     const outgoing = request(options);

@@ -1,3 +1,6 @@
-/** Keeps a released import path working. New code imports these names from their own files. */
+/**
+ * Re-exports names so that an import path of earlier releases keeps working. New code imports them from their own
+ * files.
+ */
 export { attempt, httpModule, type Target } from "./node-attempt.ts";
 export type { Attempt, AttemptOutcome, AttemptTimeouts } from "./transport.ts";

@@ -4,7 +4,7 @@
  */
 
 export type ClientFailureCode =
-  /** There was no usable reply until the deadline, and the call had no effect. */
+  /** No usable reply came before the deadline, and the call had no effect. */
   | "unreachable"
   /** An order may have been carried out, but there was no reply. Repeat it with the `key` of this failure. */
   | "outcome-unknown"
@@ -42,13 +42,16 @@ export class ClientFailure extends Error {
 
   override readonly name = "ClientFailure";
   readonly code: ClientFailureCode;
-  /** Whether this call certainly had no effect: each attempt got no connection, or Bazaar itself rejected it. Always true of reads. */
+  /**
+   * Whether this call certainly had no effect, because each attempt either got no connection or was rejected by Bazaar
+   * itself. Always true for reads.
+   */
   readonly definite: boolean;
   /** The HTTP status of the last reply, if there was one. */
   readonly status: number | undefined;
-  /** The `Idempotency-Key` of the change. */
+  /** The `Idempotency-Key` of the failed write request, with which it can be repeated safely. */
   readonly key: string | undefined;
-  /** The `after` cursor from which to continue, if a read of changes failed with `state-lost`. */
+  /** If a read of the change feed failed with `state-lost`, the `after` cursor from which to continue. */
   readonly next: string | undefined;
   readonly #body: string | undefined;
 
@@ -73,7 +76,10 @@ export class ClientFailure extends Error {
     this.#body = facts.body;
   }
 
-  /** The body of a malformed reply. It may name a customer or hold a secret, so logging the failure does not show it. */
+  /**
+   * The body of a malformed reply. It may name a customer or contain a secret, so it is a getter, which does not appear
+   * when the failure is logged.
+   */
   get body(): string | undefined {
     return this.#body;
   }

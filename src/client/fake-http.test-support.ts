@@ -19,11 +19,11 @@ export interface SeenRequest {
   readonly key: string | undefined;
   readonly authorization: string | undefined;
   readonly requestId: string | undefined;
-  /** The number of the connection, from 1 on, in the order of first requests. */
+  /** The number of the request's connection. Connections are numbered from 1, by the arrival of their first request. */
   readonly connection: number;
 }
 
-/** A fault for one request. */
+/** A fault that the fake server injects into its handling of one request. */
 export type Fault =
   | { readonly kind: "drop-before" }
   | { readonly kind: "drop-after" }

@@ -8,7 +8,7 @@ export interface FakeItem {
   priceMinor: number;
   quantity: number;
   volume: number;
-  /** The position of the item's last change. */
+  /** The log position of the item's last change. */
   position: number;
 }
 
@@ -40,7 +40,7 @@ export interface FakeMarketOptions {
 export class FakeMarket {
   readonly items: FakeItem[];
   readonly orders: FakeOrder[] = [];
-  /** The number of commands, including refused ones. */
+  /** The log position: the number of commands so far, including refused ones. */
   position = 1;
   readonly #sides: readonly string[];
 
@@ -100,7 +100,7 @@ export class FakeMarket {
     return order;
   }
 
-  /** Takes back units of the order's only line. */
+  /** Records a return of units of the order's only line. */
   takeBack(
     number: number,
     {

@@ -16,9 +16,9 @@ import {
 
 export interface FakeOptions extends FakeMarketOptions {
   readonly fault?: (request: SeenRequest) => Fault | undefined;
-  /** Changes the reply to a query for an order; `undefined`: the order is not found. */
+  /** Falsifies the reply to an order lookup. If it returns `undefined`, the order is reported as not found. */
   readonly lie?: (order: Record<string, unknown>) => Record<string, unknown> | undefined;
-  /** The position in the reply to a lookup. */
+  /** Overrides the log position that the reply to an item lookup reports. */
   readonly readPosition?: (item: FakeItem) => number;
   readonly listPosition?: (position: number) => number;
 }
@@ -73,7 +73,7 @@ function refusalReply({ status, reason, ...facts }: FakeRefusal): Answer {
 
 const notFoundReply = refusalReply({ status: 404, reason: "not-found" });
 
-/** The first page of `rows`, with a cursor if there are more. */
+/** Builds a reply body with the first page of `rows`, and a `next` cursor if there are more. */
 function pageOf<Row>(
   rows: readonly Row[],
   query: URLSearchParams,

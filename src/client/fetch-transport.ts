@@ -42,7 +42,7 @@ export class FetchTransport implements Transport {
         headers: what.headers,
         body: what.body ?? null,
         signal: request.signal,
-        // With an older compatibility date, workerd throws if this option is present.
+        // Set `cache` only where it is supported: Cloudflare's workerd throws on it if its compatibility date is old.
         ...("cache" in Request.prototype && { cache: "no-store" }),
         // A redirected POST would become a GET, whose reply would be mistaken for the reply to the write.
         redirect: "manual",
@@ -62,7 +62,7 @@ export class FetchTransport implements Transport {
       }
       return answered(reply.status, body, header);
     } catch (cause) {
-      // `fetch` does not tell whether the request was sent.
+      // The failure is never definite, because `fetch` does not tell whether the request was sent.
       return { kind: "lost", definite: false, silent, cause: cause as Error };
     } finally {
       clearTimeout(deadline);

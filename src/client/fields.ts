@@ -11,7 +11,7 @@ export type Parser<T> = (value: unknown) => T;
 
 export type FieldParser<T> = (from: Fields, name: string) => T;
 
-/** `what` describes the value in the error message, such as "an item". */
+/** Checks that a value is a JSON object. `what` describes the value in the error message, such as "an item". */
 export function fields(value: unknown, what: string): Fields {
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     throw new MalformedReply(`${what} is not an object`);
@@ -25,7 +25,7 @@ export function integer(from: Fields, name: string): number {
   return value as number;
 }
 
-/** An absent field is false. */
+/** Reads a boolean field. An absent field is false. */
 export function flag(from: Fields, name: string): boolean {
   return from[name] === true;
 }

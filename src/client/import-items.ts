@@ -1,4 +1,7 @@
-/** Uploads a file of items or parcels. Unlike other changes, it has a body that is not JSON, and its options in the query. */
+/**
+ * Uploads a file of items or parcels. Unlike other write requests, it has a body that is not JSON, and its options are
+ * in the query string.
+ */
 
 import { changeResult } from "./answers.ts";
 import type { Fields } from "./fields.ts";
@@ -8,7 +11,7 @@ import { parseImportedParcels } from "./parsers.generated.ts";
 import type { Requester } from "./requester.ts";
 import type { ImportOptions, ImportResult } from "./types.ts";
 
-/** An import of 100,000 items takes half a minute. */
+/** The extra time that an upload may take. An import of 100,000 items takes half a minute. */
 const importTimeoutMs = 120_000;
 
 export async function importItems(

@@ -1,11 +1,13 @@
-/** Finds and remembers the path of a market's items, such as `stocks`. Each market chooses its own. */
+/** Discovers and caches the URL path of a market's items, such as `stocks`. Each market chooses its own. */
 import { readData } from "./answers.ts";
 import { ClientFailure } from "./failure.ts";
 import { parseCluster, reasonIn } from "./parse.ts";
 import type { Query, Requester } from "./requester.ts";
 import type { FinalReply } from "./sender.ts";
 
-/** The path of the items in every market, whatever it calls them. Services before 0.3 lack it. */
+/**
+ * The URL path under which every market serves its items, whatever it calls them. Services before version 0.3 lack it.
+ */
 const genericItemPath = "-/items";
 
 /** The item paths of the built-in markets, which are tried if a service does not report its own. */
@@ -36,7 +38,10 @@ export class ItemPath {
     return this.#resource;
   }
 
-  /** Reads a path under the item path. Only an older service must first be queried for its item path. */
+  /**
+   * Sends a `GET` for the path `below` under the items' path. It tries the generic path first, so only an older service
+   * must be asked for its item path.
+   */
   async read(below: string, query: Query = {}): Promise<FinalReply> {
     if (this.#resource === undefined) {
       const reply = await this.#requester.read(`/${genericItemPath}${below}`, query);

@@ -12,7 +12,10 @@ const event = (available: number): string => `data: ${JSON.stringify(update(avai
 const rare = { name: "Rare" };
 const limit = { timeout: 20_000 };
 
-/** `connection` waits for the next request, and writes `text` as the beginning of its reply. */
+/**
+ * Starts a server and a client for it. The returned `connection` waits for the next request, and writes `text` as the
+ * beginning of its reply.
+ */
 async function streaming(t: TestContext) {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -39,7 +42,7 @@ test("server-sent events are parsed however the stream is split into chunks", ()
 });
 
 test(
-  "the stream reconnects when it breaks or ends, and leaving it closes the connection",
+  "a live stock stream reconnects when its connection breaks or ends, and closes the connection when the caller stops iterating",
   limit,
   async (t) => {
     const { client, connection } = await streaming(t);
@@ -63,7 +66,7 @@ test(
   },
 );
 
-test("the client reconnects when a stream stays silent", limit, async (t) => {
+test("a live stock stream reconnects when the server sends nothing for a minute", limit, async (t) => {
   const { client, connection } = await streaming(t);
   const stream = client.liveStock(rare, { onInterruption: () => t.mock.timers.reset() });
   await Promise.all([connection(event(2)), stream.next()]);
@@ -74,23 +77,27 @@ test("the client reconnects when a stream stays silent", limit, async (t) => {
   assert.deepEqual((await next)[1].value, update(1));
 });
 
-test("aborting and closing each end a stream and its connection", limit, async (t) => {
-  const { client, connection } = await streaming(t);
-  const stop = new AbortController();
-  const endings = [
-    [stop.signal, () => stop.abort(), { name: "AbortError" }],
-    [undefined, () => client.close(), { code: "closed" }],
-  ] as const;
-  for (const [signal, end, expected] of endings) {
-    const stream = client.liveStock(rare, { signal, onInterruption: () => assert.fail("interrupted") });
-    const [response] = await Promise.all([connection(event(1)), stream.next()]);
-    const ended = Promise.all([assert.rejects(stream.next(), expected), once(response, "close")]);
-    end();
-    await ended;
-  }
-});
+test(
+  "aborting the signal or closing the client ends a live stock stream and closes its connection",
+  limit,
+  async (t) => {
+    const { client, connection } = await streaming(t);
+    const stop = new AbortController();
+    const endings = [
+      [stop.signal, () => stop.abort(), { name: "AbortError" }],
+      [undefined, () => client.close(), { code: "closed" }],
+    ] as const;
+    for (const [signal, end, expected] of endings) {
+      const stream = client.liveStock(rare, { signal, onInterruption: () => assert.fail("interrupted") });
+      const [response] = await Promise.all([connection(event(1)), stream.next()]);
+      const ended = Promise.all([assert.rejects(stream.next(), expected), once(response, "close")]);
+      end();
+      await ended;
+    }
+  },
+);
 
-test("a stream that is refused, or never begins, throws", async (t) => {
+test("a live stock stream throws if its first request is refused, or is not answered with events", async (t) => {
   const { client } = await startScriptedClient(t, [
     refusal(404, "item-not-found"),
     refusal(401, "unauthorized"),

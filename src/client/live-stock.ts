@@ -6,7 +6,9 @@ import { parseLiveStock } from "./parse-stock.ts";
 import { type Requester, withQuery } from "./requester.ts";
 import type { Lasting, LiveStock, LiveSubject } from "./sale-types.ts";
 
-/** The service writes a comment every 15 s, so a stream that is silent for this long has lost its front-end. */
+/**
+ * The service writes a keep-alive comment every 15 s, so a stream that is silent for this long has lost its connection.
+ */
 const silenceMs = 40_000;
 
 export async function* followStock(

@@ -13,7 +13,10 @@ export interface Target {
   readonly isSecure?: boolean;
 }
 
-/** Node's module is looked up instead of imported, so that browsers and their bundlers can load this file. */
+/**
+ * Returns Node's `http` or `https` module. It is looked up at run time instead of imported, so that browsers and their
+ * bundlers can load this file.
+ */
 export function httpModule(isSecure = false): {
   readonly Agent: typeof Agent;
   readonly request: typeof request;
@@ -42,8 +45,8 @@ export function attempt(
       headers: what.headers,
       timeout: silenceMs,
     });
-    // A request counts as unsent only while it is seen to wait: in the agent's queue, or for its socket to connect.
-    // Imitations of `node:http` may send it without any event.
+    // A request counts as unsent only while it is provably waiting: in the agent's queue, or for its socket to connect.
+    // Other runtimes' versions of `node:http` may send it without emitting any event.
     let isUnsent = Object.values(target.agent.requests).some((queue) => queue?.at(-1) === outgoing);
     const end = (outcome: AttemptOutcome): void => {
       clearTimeout(deadline);

@@ -1,4 +1,7 @@
-/** Owns a pool of Node's keep-alive connections. It takes less processor time than `fetch`, and knows if a request was sent. */
+/**
+ * Sends requests over a pool of Node's keep-alive connections. Unlike `fetch`, this can tell whether a failed request
+ * was sent, and it takes less processor time.
+ */
 import type { Agent, ClientRequest } from "node:http";
 import type { Duplex } from "node:stream";
 import type { ClockNs } from "./clock.ts";
@@ -12,8 +15,8 @@ import type { Attempt, AttemptOutcome, AttemptTimeouts, Transport } from "./tran
 const connectionAgeMsMax = 5_000;
 
 /**
- * Whether Node's own `node:http` is available. It is not in a browser, or in Node before 20.16 and 22.3. Cloudflare's workerd,
- * Bun and Deno have imitations, whose events do not prove that a request was not sent.
+ * Whether Node's own `node:http` can be used. It cannot in a browser, or in Node before 20.16 and 22.3. Cloudflare's
+ * workerd, Bun and Deno have their own versions of it, whose events do not prove that a request was not sent.
  */
 export const hasNodeModules =
   typeof globalThis.process?.getBuiltinModule === "function" &&
@@ -26,7 +29,7 @@ export class NodeTransport implements Transport {
 
   constructor(url: URL, connections: number, clock: ClockNs) {
     const isSecure = url.protocol === "https:";
-    // `fifo` uses all connections in turn, and so all front-ends behind one address.
+    // `fifo` uses all connections in turn, which spreads requests over all front-ends behind one address.
     const agent = new (httpModule(isSecure).Agent)({
       keepAlive: true,
       maxSockets: connections,
@@ -51,8 +54,8 @@ export class NodeTransport implements Transport {
   }
 
   /**
-   * Called after a timeout: a front-end that does not respond on one connection, because it is paused, does not
-   * respond on others either. New connections may reach another front-end behind the same address.
+   * Closes all idle connections after a timeout. A paused front-end that does not respond on one connection does not
+   * respond on the others either, while new connections may reach another front-end behind the same address.
    */
   #closeIdle(): void {
     for (const sockets of Object.values(this.#target.agent.freeSockets)) {
@@ -70,7 +73,8 @@ export class NodeTransport implements Transport {
 function renewConnections(agent: Agent, ageMsMax: number, clock: ClockNs): void {
   const since = new WeakMap<Duplex, number>();
   const keep = agent.keepSocketAlive.bind(agent);
-  // Called when a connection becomes idle. A connection that a queued request needs is reused, whatever its age.
+  // Node calls this when a connection becomes idle. If a request is queued, Node reuses the connection without this
+  // check, whatever its age.
   agent.keepSocketAlive = (socket): boolean => {
     const now = clock();
     const first = since.get(socket);

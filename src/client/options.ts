@@ -16,18 +16,18 @@ export type Consistency = "linearizable" | "session" | "stale";
 /** Options for connections and retries. */
 export interface ConnectionOptions {
   /**
-   * `http://host:port` or `https://host:port`. A path is prepended to the path of every request. For a certificate of your
-   * own authority, start Node with `NODE_EXTRA_CA_CERTS=FILE`.
+   * The market's URL: `http://host:port` or `https://host:port`. If it has a path, that is prepended to the path of
+   * every request. For a certificate from your own certificate authority, start Node with `NODE_EXTRA_CA_CERTS=FILE`.
    */
   readonly url: string;
-  /** The maximum number of connections; default 64. A browser chooses for itself. */
+  /** The maximum number of connections; default 64. Ignored in a browser, which manages its own connections. */
   readonly connections?: number;
   /** The time limit for a call, including all retries; default 30 s. */
   readonly deadlineMs?: number;
   /**
    * If a connection is silent for this long, the request is sent again on a new connection; default 2 s. The timeout
-   * doubles with every retry of the request, so that a slow service does not get more and more requests. Raise it for
-   * batches of several megabytes, which make way for single orders.
+   * doubles with every retry of the request, so that a slow service is not flooded. Raise it for batches of several
+   * megabytes, which the service slows down in favour of individual orders.
    */
   readonly attemptTimeoutMs?: number;
   /** The source of random numbers for the jitter between retries. */
@@ -37,17 +37,20 @@ export interface ConnectionOptions {
 
 export interface ClientOptions extends ConnectionOptions {
   /**
-   * A key's secret, a buyer's token, or `BAZAAR_TOKEN`. A function is called for the first request, and again when its token
-   * has expired or was refused. It must return tokens of the same buyer. If it fails, or takes longer than `deadlineMs`,
-   * the call throws `not-authorised`.
+   * An API key's secret, a buyer's token, or `BAZAAR_TOKEN`. If this is a function, it is called before the first
+   * request, and again when its token has expired or was refused. It must always return tokens of the same buyer. If it
+   * fails, or takes longer than `deadlineMs`, the call throws `not-authorised`.
    */
   readonly token?: string | (() => string | Promise<string>);
-  /** The path of the market's items, such as `stocks`. Default: the client finds it. */
+  /** The URL path of the market's items, such as `stocks`. By default the client asks the service for it. */
   readonly resource?: string;
   /** The consistency of all reads; default `linearizable`. */
   readonly consistency?: Consistency;
   /** Returns a new `Idempotency-Key` of 32 hexadecimal digits, never the same twice. Default: random. */
   readonly newKey?: () => string;
-  /** Returns the `X-Request-Id` of a request and its retries, by which the market's access log finds them. Default: none. */
+  /**
+   * Returns the `X-Request-Id` to send with a request and its retries, which identifies them in the market's access
+   * log. Default: none.
+   */
   readonly requestId?: () => string | undefined;
 }

@@ -1,29 +1,35 @@
-/** The types for orders after their purchase: amounts, metadata, shipping, refunds and exchanges. See also types.ts. */
+/**
+ * The types for what happens to an order after it is placed: amounts, metadata, shipping, refunds and exchanges. See
+ * also types.ts.
+ */
 import type { components } from "./api.generated.ts";
 import type { Concluded, LineWish, Order, Refused, ReplyFacts } from "./types.ts";
 
 type Api = components["schemas"];
 
-/** Shipping, a fee, a tax or a discount, which is negative. A tax that is `included` in the price adds nothing to the total. */
+/**
+ * An amount added to an order's total: shipping, a fee, a tax, or a discount (which is negative). A tax that is
+ * `included` in the price adds nothing to the total.
+ */
 export type Adjustment = Api["Adjustment"];
 
-/** Texts that the shop keeps with a hold or an order, such as an address. */
+/** Free-form strings that the shop stores with a hold or an order, such as an address. */
 export type Metadata = Readonly<Record<string, string>>;
 
-/** Keys that are left out stay unchanged, and `null` removes one. */
+/** A change to an order's metadata. Metadata keys that are left out stay unchanged, and `null` removes one. */
 export type OrderChange = Api["OrderChange"];
 
 export type MetadataChange = Pick<OrderChange, "metadata">;
 
-/** Units that were shipped together. */
+/** A record of units of an order that were shipped together. */
 export type Fulfillment = Api["Fulfillment"];
 
-/** Units to be shipped. Without `lines`, all remaining units are shipped. */
+/** A request to record a shipment. Without `lines`, all remaining units of the order are shipped. */
 export type FulfillmentWish = Api["NewFulfillment"];
 
 export type FulfillmentCancellation = Pick<Fulfillment, "id"> & Pick<FulfillmentWish, "note">;
 
-/** An order without amounts, as packers see it. */
+/** An order without prices or other amounts, as warehouse staff see it. */
 export type PackingOrder = Api["PackingOrder"];
 
 export interface PackingOrdersPage {
@@ -37,20 +43,20 @@ export type ParcelImportResult = (({ readonly kind: "imported" } & Api["Imported
 
 export type TrackingChange = Api["TrackingChange"];
 
-/** A refund without goods. */
+/** A refund for which no goods were returned. */
 export type OrderRefund = Api["OrderRefund"];
 
 export type RefundWish = Api["NewRefund"];
 
 export type RefundReversal = Api["RefundReversal"];
 
-/** Units to `return`, and the `lines` of the order that replaces them. */
+/** A request to exchange goods: the units to `return`, and the `lines` of the new order that replaces them. */
 export interface ExchangeWish extends Omit<Api["NewExchange"], "lines" | "ticket"> {
   readonly lines: readonly Omit<LineWish, "minPriceMinor">[];
   readonly ticket?: string | undefined;
 }
 
-/** `order` shows the state after the change. */
+/** The result of a write to an order: the `order` after the change, or a refusal. */
 type Changed<Kind, Shown = Order> = ({ readonly kind: Kind; readonly order: Shown } | Refused) & Concluded;
 
 export type FulfillmentResult = Changed<"fulfilled">;
@@ -59,7 +65,7 @@ export type OrderChangeResult = Changed<"changed">;
 export type ParcelResult = Changed<"fulfilled", PackingOrder>;
 export type ParcelChangeResult = Changed<"changed", PackingOrder>;
 
-/** The default terms of new items. */
+/** The default terms of sale for new items. */
 export type ItemDefaults = Api["ItemDefaults"];
 export type ItemDefaultsChange = Api["ItemDefaultsChange"];
 

@@ -1,4 +1,7 @@
-/** Parses replies about keys, access settings and actors. Unknown enumeration values are returned unchanged. */
+/**
+ * Parses replies about API keys, access settings, and who made a change. Unknown enumeration values are returned
+ * unchanged.
+ */
 import { list, type Parser } from "./fields.ts";
 import * as generated from "./parsers.generated.ts";
 import type { Access, Actor, ApiKey } from "./types.ts";

@@ -1,4 +1,7 @@
-/** Parses replies of the change feed. parse.ts describes the conventions. */
+/**
+ * Parses replies of the change feed. As in parse.ts, a malformed body throws `MalformedReply`, and unknown fields are
+ * ignored.
+ */
 import { entryOf, fields, integer, list, text } from "./fields.ts";
 import { changeParsers, parseActor, parseStockMovement } from "./parsers.generated.ts";
 import type { Change } from "./types.ts";
@@ -16,7 +19,7 @@ function parseChange(value: unknown): Change {
     ...(change.note !== undefined && { note: text(change, "note") }),
   };
   const parse = entryOf<ChangeParser>(changeParsers, text(change, "kind"));
-  // The service may be newer than this client.
+  // An unknown kind becomes `other`, because the service may be newer than this client.
   return parse === undefined ? { ...common, kind: "other" } : { ...common, ...parse(change) };
 }
 

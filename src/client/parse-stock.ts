@@ -1,4 +1,7 @@
-/** Parses replies about products, bundles and locations. parse.ts describes the conventions. */
+/**
+ * Parses replies about products, bundles and locations. As in parse.ts, a malformed body throws `MalformedReply`, and
+ * unknown fields are ignored.
+ */
 import {
   type Fields,
   flag,

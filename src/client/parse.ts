@@ -34,7 +34,7 @@ import type {
   Webhook,
 } from "./types.ts";
 
-/** The envelope: `{"data": …}` or `{"error": …}`. */
+/** Parses a reply's JSON body, which is `{"data": …}` or `{"error": …}`. */
 export function parseBody(body: string): Fields {
   let value: unknown;
   try {
@@ -107,7 +107,10 @@ export function parseHolds(value: unknown): Hold[] {
 export const parseReleased: Parser<{ readonly released: number; readonly remaining: number }> =
   generated.parseReleasedHolds;
 
-/** These fields are parsed for every reason, so that unknown refusals of a newer service have them too. */
+/**
+ * Parsers for the optional fields of a refusal. They are applied whatever the reason, so that a newer service's unknown
+ * refusals keep these fields too.
+ */
 const refusalFacts = {
   name: text,
   product: text,
@@ -142,7 +145,7 @@ export function parseRefusal(value: unknown, status: number): Refused {
   };
 }
 
-/** The result of one order in a batch. */
+/** Parses the result of one order in a batch. */
 function parseBatchEntry(value: unknown): Placed | Refused {
   const entry = fields(value, "an answer of the batch");
   if ("error" in entry) return parseRefusal(entry.error, 400);

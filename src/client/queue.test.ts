@@ -8,7 +8,7 @@ import { Sender } from "./sender.ts";
 const queued = (status: string, ticket: string, retryIn = 0): Answer =>
   ok({ ticket, status, retryIn, sale: "open", available: 1, held: 0 });
 
-test("the client polls at the queue's interval with its latest ticket, even after a missed admission", async (t) => {
+test("waitInQueue polls at the interval that the queue requests, and always sends the latest ticket, even after a missed admission", async (t) => {
   const steps = [queued("waiting", "a", 0.15), queued("missed", "b"), queued("admitted", "b")];
   const { client, bodies, requests } = await startScriptedClient(t, steps);
   const { signal } = new AbortController();
@@ -35,7 +35,7 @@ test("the client polls at the queue's interval with its latest ticket, even afte
   assert.equal(getEventListeners(signal, "abort").length, 0);
 });
 
-test("the client obeys polling intervals of up to ten minutes", async (t) => {
+test("waitInQueue obeys the polling interval that the queue requests, but waits at most ten minutes", async (t) => {
   const pause = t.mock.method(Sender.prototype, "pause", () => Promise.resolve());
   const { client } = await startScriptedClient(t, [
     queued("waiting", "a", 538),
@@ -49,7 +49,7 @@ test("the client obeys polling intervals of up to ten minutes", async (t) => {
   );
 });
 
-test("a buyer with a ticket keeps waiting through lost connections, server errors and the deadline", async (t) => {
+test("once it has a ticket, waitInQueue keeps waiting through lost connections and server errors, even beyond the client's deadline", async (t) => {
   const late: Answer = { ...refusal(503, "unavailable"), headers: { "retry-after": "60" } };
   const { client, bodies } = await startScriptedClient(t, [
     { kind: "drop-before" },
@@ -67,12 +67,12 @@ test("a buyer with a ticket keeps waiting through lost connections, server error
   assert.deepEqual(bodies, Array(3).fill({ ticket: "a" }));
 });
 
-test("without a ticket, an outage ends the wait at the deadline", async (t) => {
+test("if waitInQueue cannot reach the service before it has a ticket, it fails at the client's deadline", async (t) => {
   const { client } = await startScriptedClient(t, [{ kind: "drop-before" }], { deadlineMs: 20 });
   await assert.rejects(client.waitInQueue("drop"), { code: "unreachable", definite: true });
 });
 
-test("a 403 about a ticket is a refusal, and one about the credentials is a failure", async (t) => {
+test("a 403 about a waiting-room ticket is returned as a refusal, while a 403 about the credentials is thrown", async (t) => {
   const facts = { sale: "drop", why: "used" };
   const { client } = await startScriptedClient(t, [
     refusal(403, "not-admitted", facts),
@@ -91,7 +91,9 @@ test("a 403 about a ticket is a refusal, and one about the credentials is a fail
   await assert.rejects(client.waitInQueue("drop", { ticket: "a" }), { code: "not-authorised" });
 });
 
-test("aborting or closing immediately ends the pause between polls", { timeout: 20_000 }, async (t) => {
+test("aborting the signal or closing the client immediately ends waitInQueue's pause between polls", {
+  timeout: 20_000,
+}, async (t) => {
   const { client, requests } = await startScriptedClient(t, [queued("waiting", "a", 60)]);
   const stop = new AbortController();
   const { signal } = stop;
@@ -105,7 +107,9 @@ test("aborting or closing immediately ends the pause between polls", { timeout: 
   );
 });
 
-test("aborting ends the wait for a reply at once", { timeout: 20_000 }, async (t) => {
+test("aborting the signal ends waitInQueue at once while it waits for a reply", {
+  timeout: 20_000,
+}, async (t) => {
   const { client } = await startScriptedClient(t, [{ kind: "hang" }], { attemptTimeoutMs: 60_000 });
   await assert.rejects(client.waitInQueue("drop", { signal: AbortSignal.timeout(20) }), {
     name: "TimeoutError",

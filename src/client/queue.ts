@@ -5,14 +5,17 @@ import { parseQueueState } from "./parse-sales.ts";
 import type { Requester } from "./requester.ts";
 import type { QueueRequest, QueueResult, WaitOptions, WaitResult } from "./sale-types.ts";
 
-/** Bounds of the pause between two requests, whatever the service says. */
+/** The minimum and maximum pause between two polls of a queue, whatever interval the service requests. */
 const pauseMs = { min: 100, max: 600_000 } as const;
 
 export function salePath(name: string): string {
   return `/-/sales/${encodeURIComponent(name)}`;
 }
 
-/** The request changes nothing in the market, so it is repeated like a read and has no key. */
+/**
+ * Polls a sale's queue once. The request changes nothing in the market, so it is retried like a read and has no
+ * idempotency key.
+ */
 export async function askQueue(
   api: Requester,
   sale: string,

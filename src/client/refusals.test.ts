@@ -23,7 +23,7 @@ test("`isRefused` narrows a refusal's type to the fields of its reason", async (
   for (const expected of [3, 100, undefined]) assert.equal(excess(await client.order(wish)), expected);
 });
 
-test("the types let a program use an unknown reason, extend a refusal and construct a result", async (t) => {
+test("the `Refused` type accepts a reason that the client does not know, and a program can extend it", async (t) => {
   interface Logged extends Refused {
     readonly shop: string;
   }

@@ -1,13 +1,14 @@
 /**
- * Narrows refusals by their reason. `Refused` itself is no union: its `reason` is any string, because a newer service has
- * more reasons, and TypeScript cannot exclude such a member by a comparison.
+ * Lets TypeScript narrow a refusal's type by its reason. `Refused` itself is not a union, because a newer service may
+ * send unknown reasons: its `reason` must be any string, and TypeScript cannot exclude such a union member by a
+ * comparison.
  */
 import type { refusalDetails } from "./parsers.generated.ts";
 import type { Refused } from "./types.ts";
 
 type Details = typeof refusalDetails;
 
-/** The reasons that this version of the client knows. */
+/** The refusal reasons that this version of the client knows. */
 export type RefusalReason = keyof Details;
 
 type Parsed<Parsers> = {
@@ -16,7 +17,10 @@ type Parsed<Parsers> = {
 
 type WithRequired<All, Names> = Partial<All> & Pick<All, Names & keyof All>;
 
-/** A refusal with the fields that its reason has. Several reasons give a union that `reason` tells apart. */
+/**
+ * A refusal, typed with the fields that belong to its reason. For several reasons, this is a union discriminated by
+ * `reason`.
+ */
 export type RefusedFor<Reason extends RefusalReason> = {
   [One in Reason]: Refused & { readonly reason: One } & WithRequired<
       Parsed<Details[One]["parsers"]>,

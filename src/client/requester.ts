@@ -1,6 +1,6 @@
 /**
- * Turns the client's calls into requests below `/api`, with their credentials and consistency, and remembers the highest
- * position in a reply. sender.ts sends and repeats them.
+ * Builds the HTTP requests for the client's calls, with the `/api` prefix, credentials and consistency, and remembers
+ * the highest log position in any reply. sender.ts sends and retries the requests.
  */
 import { changeResult, refusalIn } from "./answers.ts";
 import { ClientFailure } from "./failure.ts";
@@ -18,7 +18,10 @@ type Headers = Readonly<Record<string, string>>;
 
 type Outcome<T> = (T | Refused) & { readonly key: string; readonly facts: ReplyFacts };
 
-/** A request id may come from a visitor. An id that is not a valid header value must not fail the call. */
+/**
+ * Matches valid request ids. An id may come from a shop's visitor, so an invalid one is dropped instead of failing the
+ * call.
+ */
 const requestIdPattern = /^[!-~]{1,128}$/;
 
 export class Requester {
@@ -53,7 +56,10 @@ export class Requester {
     return await this.sender.send(what, { kind: "read" }, times);
   }
 
-  /** Works like `get`, and remembers the position of the reply. Throws if the market was restored to an earlier one. */
+  /**
+   * Sends a `GET`, and remembers the log position of its reply. Throws `state-lost` if the market was restored from a
+   * backup that lacks the requested position.
+   */
   async readCurrent(path: string, query?: Query, times?: CallTimes, headers?: Headers): Promise<FinalReply> {
     const reply = await this.get(path, query, times, headers);
     const { status } = reply.answer;
@@ -67,12 +73,12 @@ export class Requester {
     return reply;
   }
 
-  /** Works like `readCurrent`, with the consistency of this client. */
+  /** Sends a `GET` like `readCurrent`, and adds the query parameters for this client's `consistency` option. */
   async read(path: string, query: Query = {}, headers?: Headers): Promise<FinalReply> {
     return await this.readCurrent(path, { ...query, ...this.#freshness() }, {}, headers);
   }
 
-  /** Send a change, with `content` as JSON. `parse` gets the body of a reply with status 200. */
+  /** Sends a write request, with `content` as its JSON body. `parse` gets the body of a reply with status 200. */
   async change<T>(
     method: "POST" | "PATCH" | "DELETE",
     path: string,

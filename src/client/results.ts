@@ -24,7 +24,10 @@ function field<Name extends string, T>(name: Name, value: T): Field<Name, T> {
   return { [name]: value } as Field<Name, T>;
 }
 
-/** The parser of a change's reply. */
+/**
+ * Returns a parser for the reply to a write request. Its result has this `kind`, and the parsed data in the field
+ * `name`.
+ */
 export function result<Kind extends string, Name extends string, T>(
   kind: Kind,
   name: Name,
@@ -37,7 +40,7 @@ export function dataOf<T>(parse: Parse<T>): (reply: FinalReply) => T {
   return ({ answer }) => readData(answer, ({ data }) => parse(data));
 }
 
-/** A 404 with this `reason` gives the result `missing`. */
+/** Returns a parser for the reply to a lookup. Its result is `found`, or `missing` for a 404 with this `reason`. */
 export function lookup<Name extends string, T>(
   reason: string,
   name: Name,

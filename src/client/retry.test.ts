@@ -31,7 +31,7 @@ const lostOnTheWay: AttemptOutcome = {
   cause: new Error("reset"),
 };
 
-test("a read, or a change with a key, is repeated only after a lost connection, 408, 429, 502 to 504, or 520 to 524", () => {
+test("a read, or a write with an idempotency key, is retried only after a lost connection, 408, 429, 502 to 504, or 520 to 524", () => {
   for (const lost of [lostUnsent, lostOnTheWay]) assert.equal(retryCause(lost, true), "lost");
   assert.equal(retryCause(answered(408), true), "lost");
   assert.equal(retryCause(answered(503), true), "503");
@@ -41,7 +41,7 @@ test("a read, or a change with a key, is repeated only after a lost connection, 
     assert.equal(retryCause(answered(status), true), undefined);
 });
 
-test("a change without a key is repeated only if it certainly had no effect", () => {
+test("a write without an idempotency key is retried only if the failed attempt certainly had no effect", () => {
   const outcomes = [
     lostUnsent,
     lostOnTheWay,
@@ -57,7 +57,7 @@ test("a change without a key is repeated only if it certainly had no effect", ()
   assert.equal(retryCause(lostOnTheWay, false), undefined);
 });
 
-test("delays grow up to a limit, and are never shorter than Retry-After", () => {
+test("the delay before a retry never exceeds the back-off limit, unless Retry-After asks for a longer one", () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 1_000 }),

@@ -2,40 +2,46 @@
  * Decides whether and when to send a request again. Pure functions. The rules for every client of the API:
  *
  * - A read can always be repeated.
- * - A change with a key can always be repeated too: the service returns the first result again and executes the
- *   change only once.
- * - A change without a key can be repeated only if it certainly had no effect: no byte reached a server, or
+ * - A write with an idempotency key can always be repeated too: the service executes it only once, and returns the
+ *   first result again.
+ * - A write without an idempotency key can be repeated only if it certainly had no effect: no byte reached a server, or
  *   Bazaar itself answered 503, 429 or 408.
- * - A refusal is a final reply and is never repeated. The 429 `buyer-limit` is one: it may last for minutes.
+ * - A refusal is a final reply and is never repeated. That includes the 429 `buyer-limit`, which may last for minutes.
  */
 import type { Random } from "../lib/random.ts";
 import { hasBazaarError, reasonIn } from "./parse.ts";
 import type { Answered, AttemptOutcome } from "./transport.ts";
 
-/** Whether a request changes anything, and how it can be repeated. */
+/** Whether a request is a read or a write, which determines when it can be retried. */
 export type Effect =
   | { readonly kind: "read" }
   | {
       readonly kind: "change";
       /** The idempotency key, if the request has one. */
       readonly key: string | undefined;
-      /** Whether the body of a reply with status 200 is complete. Default: always. */
+      /**
+       * Whether the body of a 200 reply has a result for every part of the request, such as each order of a batch.
+       * Default: always true.
+       */
       readonly isWhole?: (body: string) => boolean;
-      /** Whether a reply proves that its request had no effect. This is for servers with other rules than the API's. */
+      /**
+       * Whether a reply proves that its request had no effect. Set this for servers whose errors differ from those of
+       * Bazaar's API.
+       */
       readonly isRejection?: (answer: Answered) => boolean;
     };
 
 export type RetryCause = "lost" | "503" | "504" | "429";
 
 /**
- * Delays double from `first` to `last`. Each is shortened at random by up to a half, so that clients do not retry at
- * the same time.
+ * The delay between retries doubles from `first` up to `last`. Each delay is shortened at random by up to a half, so
+ * that clients do not retry at the same time.
  */
 export const backOffMs = { first: 10, last: 500 } as const;
 
 /**
- * Returns the cause for a retry, or `undefined` if the request must not be retried. A request is `repeatable` if it has
- * a key, or is known to have had no effect.
+ * Returns why the request should be retried, or `undefined` if it must not be. A request is `repeatable` if it has an
+ * idempotency key, or is known to have had no effect.
  */
 export function retryCause(outcome: AttemptOutcome, repeatable: boolean): RetryCause | undefined {
   if (!repeatable && mayHaveHappened(outcome)) return undefined;
@@ -55,7 +61,7 @@ export function retryCause(outcome: AttemptOutcome, repeatable: boolean): RetryC
     case 524:
       return "504";
     case 500:
-      // Some services reply 500 for an unknown outcome, with a key for repeating the request.
+      // Some services reply 500 for an unknown outcome, with an idempotency key for repeating the request.
       return outcome.key === undefined ? undefined : "504";
     case 429:
       return reasonIn(outcome.body) === "buyer-limit" ? undefined : "429";
@@ -65,8 +71,8 @@ export function retryCause(outcome: AttemptOutcome, repeatable: boolean): RetryC
 }
 
 /**
- * Treats an incomplete reply as a 504, so that the whole request is repeated. Its completed parts get the same
- * results again.
+ * Treats a 200 reply that lacks some results, as for a batch, like a 504, so that the whole request is retried. The
+ * parts that were already executed return the same results again.
  */
 export function wholeOutcome(outcome: AttemptOutcome, effect: Effect): AttemptOutcome {
   if (outcome.kind === "lost" || outcome.status !== 200) return outcome;
@@ -74,12 +80,18 @@ export function wholeOutcome(outcome: AttemptOutcome, effect: Effect): AttemptOu
   return isWhole ? outcome : { ...outcome, status: 504 };
 }
 
-/** A status alone proves nothing: a proxy such as Envoy also answers 503 if it has forwarded a request and lost the reply. */
+/**
+ * Whether Bazaar itself rejected the request, so that it had no effect. The status alone does not prove this: a proxy
+ * such as Envoy also answers 503 if it has forwarded a request and lost the reply.
+ */
 function isBazaarRejection({ status, body }: Answered): boolean {
   return ((status >= 400 && status < 500) || status === 503) && hasBazaarError(body, status);
 }
 
-/** Whether a change with this outcome may have been carried out. That is so unless it was never sent, or was rejected. */
+/**
+ * Whether a write may have been executed, given its attempt's outcome. That is so unless it was never sent, or was
+ * rejected.
+ */
 export function mayHaveHappened(outcome: AttemptOutcome, isRejection = isBazaarRejection): boolean {
   return outcome.kind === "lost" ? !outcome.definite : !isRejection(outcome);
 }

@@ -13,17 +13,17 @@ type Api = components["schemas"];
 /** A sale to be added. It needs `items` or `products`. */
 export type NewSale = Api["NewSale"];
 
-/** A sale with its free and held units, and an estimate of the buyers who wait. */
+/** A sale with its available and held units, and the estimated number of waiting buyers. */
 export type SaleState = Sale & Required<Pick<Api["Sale"], "available" | "held" | "waiting">>;
 
-/** `sale` shows the state after the change. */
+/** The result of a write to a sale: the `sale` after the change, or a refusal. */
 export type SaleChangeResult = ({ readonly kind: "changed"; readonly sale: Sale } | Refused) & Concluded;
 
 export type SaleWarning = Api["SaleWarning"];
 
 export type SaleChange = Api["SaleChange"];
 
-/** A ticket that is admitted without waiting. */
+/** A waiting-room ticket that lets its customer buy without queueing. */
 export type Admission = Api["Admission"];
 
 export type AdmissionResult = ({ readonly kind: "issued"; readonly admission: Admission } | Refused) &
@@ -34,8 +34,8 @@ export type SaleResult =
   | { readonly kind: "missing"; readonly facts: ReplyFacts };
 
 /**
- * Identifies the buyer who polls the queue. Without `ticket`, the buyer joins the queue. A shop's server names the
- * `customer`.
+ * Identifies the buyer who polls a sale's queue. Without `ticket`, the buyer joins the queue. A shop's server that
+ * polls for a buyer sets `customer`.
  */
 export interface QueueRequest {
   readonly ticket?: string | undefined;
@@ -45,7 +45,7 @@ export interface QueueRequest {
 /** Where a buyer is in the queue of a sale. Times are in seconds. */
 export type QueueState = Api["Place"];
 
-/** A reply of the queue. Its `kind` is its `status`. */
+/** The reply to a poll of a sale's queue. Its `kind` equals its `status`. */
 export type QueueReply<Status extends QueueState["status"] = QueueState["status"]> = QueueState & {
   readonly kind: Status;
   readonly facts: ReplyFacts;
@@ -55,16 +55,19 @@ export type QueueResult = QueueReply | (Refused & { readonly facts: ReplyFacts }
 
 export type WaitResult = QueueReply<"admitted" | "sold-out"> | (Refused & { readonly facts: ReplyFacts });
 
-/** Options of the calls that last until they are aborted. */
+/** Options of the long-running calls, `waitInQueue` and `liveStock`. */
 export interface Lasting {
   /** Ends the call, which then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Called when the service cannot be reached. The call goes on. */
+  /** Called when the service cannot be reached. The call keeps retrying. */
   readonly onInterruption?: ((failure: ClientFailure) => void) | undefined;
 }
 
 export interface WaitOptions extends QueueRequest, Lasting {
-  /** Called with every reply, also the last. Store its `ticket` to keep the place when a page is loaded again. */
+  /**
+   * Called with every reply of the queue, including the last. Store its `ticket`, so that the buyer keeps their place
+   * when the web page is reloaded.
+   */
   readonly onProgress?: ((reply: QueueReply) => void) | undefined;
 }
 
@@ -77,14 +80,17 @@ export type JoinResult = ({ readonly kind: "joined"; readonly entry: WaitingList
 
 export type LeaveResult = ({ readonly kind: "left"; readonly entry: WaitingListEntry } | Refused) & Concluded;
 
-/** `offered`: the entry has become `hold`, which has the same id, and may have ended since. */
+/**
+ * The state of a waiting-list entry. `offered` means that the entry has become `hold`, which has the same id, and may
+ * have ended since.
+ */
 export type WaitingListEntryResult = (
   | { readonly kind: "waiting"; readonly entry: WaitingListEntry }
   | { readonly kind: "offered"; readonly hold: Hold }
   | { readonly kind: "missing" }
 ) & { readonly facts: ReplyFacts };
 
-/** Selects entries of the waiting lists. */
+/** Selects the waiting-list entries to remove. */
 export type WaitingListRemoval = Api["WaitingListRemoval"];
 
 export type RemovalResult = (({ readonly kind: "removed" } & Api["RemovedEntries"]) | Refused) & Concluded;
@@ -108,41 +114,45 @@ export interface WaitingListPage extends Page {
 
 /** A payment for a hold. Store the hold's `version` with the payment when it begins. */
 export interface Payment {
-  /** The provider's id of this payment. It must be the same in each callback, and differ from that of any other payment. */
+  /**
+   * The payment provider's id of this payment. It must be the same in each callback, and differ from that of any other
+   * payment.
+   */
   readonly reference: string;
-  /** What was paid for the goods, before `adjustments`, according to the provider. */
+  /** The amount paid for the goods, before `adjustments`, according to the payment provider. */
   readonly totalMinor: number;
   readonly version: number;
   readonly adjustments?: readonly Adjustment[];
-  /** What was paid in all, according to the provider. */
+  /** The whole amount paid, including `adjustments`, according to the payment provider. */
   readonly grandTotalMinor?: number;
   /** This metadata is merged into the hold's metadata, and takes precedence. */
   readonly metadata?: Metadata;
 }
 
 /**
- * A payment with `version: hold.version`, or made as `{ ...hold, reference }`, which also sends the hold's `metadata`. Every
- * service that settles payments gives its holds a version.
+ * The argument of `settlePayment`. Either write a payment with `version: hold.version`, or pass `{ ...hold, reference
+ * }`, which also sends the hold's `metadata`. Holds have a version in every service that can settle payments.
  */
 export type PaymentOfHold = Omit<Payment, "version"> &
   ({ readonly version: Hold["version"] } | Pick<Hold, "id" | "version">);
 
 /**
- * The outcome of a payment. `cause` is `paid-twice` if another payment has bought the hold, `hold-changed` if it was
- * for other lines or another amount, and otherwise why the units of an ended hold could not be taken again. `order` is
- * as it is now: look at its `status` and `returns` before you deliver.
+ * The outcome of a payment: an order, or the need to refund. `cause` is `paid-twice` if another payment has already
+ * bought the hold, and `hold-changed` if the payment was for other lines or another amount. Any other `cause` says why
+ * the units of an ended hold could not be reserved again. `order` shows the current state, so check its `status` and
+ * `returns` before you deliver.
  */
 export type Settlement =
   | { readonly outcome: "ordered"; readonly order: Order }
   | { readonly outcome: "refund"; readonly cause: string };
 
-/** An item, or all variants of a product. */
+/** What a live stock stream follows: one item, or all variants of a product. */
 export type LiveSubject = { readonly name: string } | { readonly product: string };
 
-/** Each update has all items of the stream, so none depends on an earlier one. */
+/** One update of a live stock stream. It lists all of the stream's items, so it does not depend on earlier updates. */
 export interface LiveStock {
   readonly items: readonly LiveItem[];
-  /** Present while the front-end cannot confirm the figures. */
+  /** Set while the front-end cannot confirm that these stock figures are current. */
   readonly stale?: boolean;
 }
 
@@ -154,7 +164,10 @@ export interface LiveItem {
   readonly options?: Readonly<Record<string, string>>;
 }
 
-/** Days are written as `2027-03-01`, and both are included. The defaults: today, in UTC, by day. */
+/**
+ * The period of a sales report. `from` and `to` are days such as `2027-03-01`, and both are included. By default the
+ * report covers today, in UTC, grouped by day.
+ */
 export interface SalesReportFilter {
   readonly from?: string;
   readonly to?: string;
@@ -172,5 +185,8 @@ export interface SalesReport extends Omit<Api["SalesReport"], "total" | "periods
 type CashField =
   `${"discount" | "shipping" | "fee" | "tax" | "includedTax" | "paid" | "refunded" | "net"}Minor`;
 
-/** Adds the money that came in and went out (docs/reports.md), which a service of version 0.3 does not report. */
+/**
+ * Adds the optional payment and refund totals (docs/reports.md) to a report's figures. A service of version 0.3 does
+ * not report them.
+ */
 type WithCash<Figures> = Omit<Figures, CashField> & { readonly [Name in CashField]?: number };

@@ -1,4 +1,6 @@
-/** A client whose requests get the given replies in turn. Both ends are closed at the end of the test. */
+/**
+ * Starts a client and a fake server that gives a scripted sequence of replies. Both are closed at the end of the test.
+ */
 import type { TestContext } from "node:test";
 import { BazaarClient } from "./client.ts";
 import { type Answer, type Fault, type SeenRequest, startFakeHttp } from "./fake-http.test-support.ts";
@@ -18,7 +20,10 @@ export interface ScriptedClient {
   readonly bodies: readonly unknown[];
 }
 
-/** Once the script is used up, its last step answers all further requests. */
+/**
+ * Starts a client whose n-th request gets the n-th of `steps` as its reply or fault. The last step also answers all
+ * further requests.
+ */
 export async function startScriptedClient(
   t: TestContext,
   steps: readonly (Answer | Fault)[],

@@ -1,4 +1,4 @@
-/** Changes without a key, as clients of other systems send them. */
+/** Tests write requests without an idempotency key, as clients of other systems send them. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { type FakeHttp, type Fault, startFakeHttp } from "./fake-http.test-support.ts";
@@ -8,7 +8,10 @@ import type { Attempt } from "./transport.ts";
 const change: Attempt = { method: "POST", path: "/orders", headers: {}, body: "{}" };
 const keyless = { kind: "change", key: undefined } as const;
 
-/** The faults apply to one request each, in this order. Later requests succeed. */
+/**
+ * Starts a sender and a fake server. The server injects one of `faults` into each request in turn, and answers later
+ * requests with 200.
+ */
 async function against(
   t: TestContext,
   faults: readonly Fault[],
@@ -30,13 +33,13 @@ async function against(
   return { service, sender };
 }
 
-test("a change without a key is not sent again after its connection broke, and its outcome is unknown", async (t) => {
+test("a write without an idempotency key is not resent after its connection breaks, and fails with outcome-unknown", async (t) => {
   const { service, sender } = await against(t, [{ kind: "drop-after" }]);
   await assert.rejects(sender.send(change, keyless), { code: "outcome-unknown", definite: false });
   assert.equal(service.requests.length, 1);
 });
 
-test("an option that is undefined has its default", async (t) => {
+test("a client option that is explicitly undefined gets its default value", async (t) => {
   const { service } = await against(t, []);
   const sender = new Sender({
     url: service.url,
@@ -47,7 +50,7 @@ test("an option that is undefined has its default", async (t) => {
   assert.equal((await sender.send(change, keyless)).answer.status, 200);
 });
 
-test("a change without a key is repeated after 503, because it had no effect", async (t) => {
+test("a write without an idempotency key is retried after a 503, because it had no effect", async (t) => {
   const { service, sender } = await against(t, [{ kind: "status", status: 503 }]);
   assert.equal((await sender.send(change, keyless)).answer.status, 200);
   assert.deepEqual(
@@ -56,7 +59,7 @@ test("a change without a key is repeated after 503, because it had no effect", a
   );
 });
 
-test("after 504 a change is repeated with the key from the reply, even if a connection then breaks", async (t) => {
+test("after a 504, a write is retried with the idempotency key from that reply, even if a later connection breaks", async (t) => {
   const unknown = { kind: "status", status: 504, headers: { "idempotency-key": "bz-1" } } as const;
   const { service, sender } = await against(t, [unknown, { kind: "drop-after" }]);
   assert.equal((await sender.send(change, keyless)).answer.status, 200);
@@ -66,20 +69,20 @@ test("after 504 a change is repeated with the key from the reply, even if a conn
   );
 });
 
-test("after 500 with a key, which some dialects use like 504, a change is repeated too", async (t) => {
+test("a write is retried after a 500 that carries an idempotency key, as some dialects send instead of 504", async (t) => {
   const unknown = { kind: "status", status: 500, headers: { "idempotency-key": "bz-1" } } as const;
   const { service, sender } = await against(t, [unknown]);
   assert.equal((await sender.send(change, keyless)).answer.status, 200);
   assert.equal(service.requests.at(-1)?.key, "bz-1");
 });
 
-test("a 504 without a key is returned to the caller", async (t) => {
+test("a 504 is returned to the caller without a retry if neither the request nor the reply has an idempotency key", async (t) => {
   const { service, sender } = await against(t, [{ kind: "status", status: 504 }]);
   assert.equal((await sender.send(change, keyless)).answer.status, 504);
   assert.equal(service.requests.length, 1);
 });
 
-test("a change without a key waits for its reply until the deadline", async (t) => {
+test("a write without an idempotency key waits for its reply until the deadline, ignoring the attempt timeout", async (t) => {
   const { service, sender } = await against(t, [{ kind: "hang" }], { attemptTimeoutMs: 10, deadlineMs: 200 });
   const startedMs = performance.now();
   await assert.rejects(sender.send(change, keyless), { code: "outcome-unknown" });

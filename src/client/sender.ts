@@ -1,6 +1,6 @@
 /**
- * Owns the connections, and sends a request repeatedly until there is a final reply or the deadline is over. retry.ts
- * decides when.
+ * Owns the client's connections, and retries a request until there is a final reply or the deadline has passed.
+ * retry.ts decides whether and when to retry.
  */
 import { monotonicNs } from "./clock.ts";
 import { ClientFailure, type ClientFailureCode } from "./failure.ts";
@@ -30,7 +30,7 @@ export type { Answered };
 /** The reply that ends a call, after any number of attempts. */
 export interface FinalReply {
   readonly answer: Answered;
-  /** Whether no attempt, including the last, can have had an effect. */
+  /** True if none of the call's attempts, including the last, can have had an effect. */
   readonly first: boolean;
   readonly facts: ReplyFacts;
 }
@@ -59,7 +59,7 @@ interface PendingCall {
   /** The call's time limit, measured from `startNs`. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
-  /** The key from the client, or from a reply of the service. */
+  /** The idempotency key: the caller's own, or one that the service issued in an earlier reply. */
   key: string | undefined;
   /** Whether no attempt so far can have had an effect. */
   definite: boolean;
@@ -81,9 +81,12 @@ const counterOf = {
 export interface CallTimes {
   /** A shorter deadline. */
   readonly withinMs?: number | undefined;
-  /** How long the service was asked to delay its reply. Both time limits are extended by this much. */
+  /**
+   * How long the service was asked to delay its reply, as in a long poll. The deadline and the attempt timeout are both
+   * extended by this much.
+   */
   readonly delayMs?: number | undefined;
-  /** Ends the call, which then throws the signal's reason. A request that was sent is not taken back. */
+  /** Aborts the call, which then throws the signal's reason. A request that was already sent may still take effect. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -97,7 +100,7 @@ export class Sender {
     ordersResent: 0,
   };
   readonly #options: Required<ConnectionOptions>;
-  /** The path of the URL, which is prepended to the path of every request. */
+  /** The path of the market's base URL, which is prepended to the path of every request. */
   readonly #prefix: string;
   readonly #transport: Transport;
   /** Streams have their own transport, because each would occupy a pooled connection indefinitely. */
@@ -238,7 +241,8 @@ export class Sender {
     this.#checkWanted(call);
     const { what, key, signal } = call;
     const leftMs = this.#leftMs(call);
-    // A request that cannot be repeated waits until the deadline, because the service may only be slow during an election.
+    // A request that cannot be retried waits for its reply until the deadline, because the service may merely be slow,
+    // as during a leader election.
     const silenceMs = call.reads || key !== undefined ? call.silenceMs : leftMs;
     const wholeMs = Math.max(1, Math.ceil(leftMs));
     const timeouts = { silenceMs: Math.min(wholeMs, Math.ceil(silenceMs)), wholeMs };
@@ -265,7 +269,10 @@ export class Sender {
     await this.#wait(ms, { definite: true, key: undefined, signal });
   }
 
-  /** Works like `pause`, for a random time, so that the clients of a dead front-end do not all return at once. */
+  /**
+   * Waits for a random time before a reconnect, so that the clients of a dead front-end do not all return at once.
+   * Throws if the client is closed or `signal` is aborted.
+   */
   async pauseAfterInterruption(signal: AbortSignal | undefined): Promise<void> {
     await this.pause(reconnectDelayMsMax * this.#options.random(), signal);
   }

@@ -7,7 +7,7 @@ import { ok, refusal, startScriptedClient } from "./scripted.test-support.ts";
 const payment: Payment = { reference: "pay-1", totalMinor: 900, version: 2 };
 const order = { number: 7, type: "buy", status: "filled", lines: [], totalMinor: 900, currency: "EUR" };
 
-test("settling a payment sends its amount and version, retries a transient error and returns the order", async (t) => {
+test("settlePayment sends the payment's amount and hold version, retries after a 503, and returns the order", async (t) => {
   const { client, requests, bodies } = await startScriptedClient(t, [
     refusal(503, "hold-unloaded"),
     ok({ ...order, reference: "pay-1" }),
@@ -20,7 +20,7 @@ test("settling a payment sends its amount and version, retries a transient error
   assert.partialDeepStrictEqual(requests, Array(2).fill({ path: "/api/holds/h/confirm", key: "k" }));
 });
 
-test("a payment built from a hold or its version type-checks without a cast", async (t) => {
+test("settlePayment accepts `{ ...hold, reference }` or `version: hold.version` without a type cast", async (t) => {
   const held = ok({ ...order, id: "h", status: "active", version: 2, at: "", expiresAt: "" });
   const { client, bodies } = await startScriptedClient(t, [held, ok({ ...order, reference: "pay-1" })]);
   const result = await client.hold({ name: "Tea", quantity: 1 });
@@ -33,12 +33,12 @@ test("a payment built from a hold or its version type-checks without a cast", as
   await assert.rejects(client.settlePayment(hold.id, { reference: "pay-1", totalMinor: 900 }), TypeError);
 });
 
-test("a payment still matches its order after the service has normalised its reference", async (t) => {
+test("settlePayment recognises its own order even if the service has normalised the payment reference to Unicode NFC", async (t) => {
   const { client } = await startScriptedClient(t, [ok({ ...order, reference: "caf\u00e9" })]);
   assert.equal((await client.settlePayment("h", { ...payment, reference: "cafe\u0301" })).outcome, "ordered");
 });
 
-test("`settlePayment` reports a refund only after a final reply about the hold", async (t) => {
+test("settlePayment reports a refund when the service refuses with hold-changed or refund-due", async (t) => {
   const causes: Readonly<Record<string, Answer>> = {
     "hold-changed": refusal(409, "hold-changed", { version: 3 }),
     "insufficient-stock": refusal(409, "refund-due", { cause: "insufficient-stock" }),
@@ -48,7 +48,7 @@ test("`settlePayment` reports a refund only after a final reply about the hold",
     assert.deepEqual(await client.settlePayment("h", payment), { outcome: "refund", cause });
 });
 
-test("an order with a different reference causes a refund only if another payment is known to have bought it", async (t) => {
+test("if the hold became an order with another reference, settlePayment reports a refund only if another payment settled that hold", async (t) => {
   const other = ok({ ...order, reference: "pay-0" });
   const hold = { ...order, id: "h", status: "confirmed", at: "", expiresAt: "" };
   const lookups = [ok({ ...hold, settled: true }), ok(hold), refusal(404, "hold-not-found")];
@@ -84,7 +84,7 @@ test("`settlePayment` throws on a reply that means neither an order nor a refund
     await assert.rejects(client.settlePayment("h", payment), { code }, JSON.stringify(answer));
 });
 
-test("`settlePayment` throws during an outage", async (t) => {
+test("settlePayment throws during an outage instead of reporting a refund", async (t) => {
   const outages: readonly (Answer | Fault)[] = [
     refusal(503, "unavailable"),
     refusal(504, "timeout"),
@@ -96,7 +96,7 @@ test("`settlePayment` throws during an outage", async (t) => {
   }
 });
 
-test("a payment without its reference, amount or version is not sent", async (t) => {
+test("settlePayment throws a TypeError and sends nothing if the payment lacks its reference, amount or version", async (t) => {
   const { client, requests } = await startScriptedClient(t, [ok(order)]);
   for (const name of Object.keys(payment))
     for (const value of [undefined, "", Number.NaN])

@@ -7,7 +7,10 @@ import * as reply from "./replies.ts";
 import type { Requester } from "./requester.ts";
 import type { PaymentOfHold, Settlement } from "./sale-types.ts";
 
-/** Throws if a field is missing. The service would skip its check, and a repetition could have another outcome. */
+/**
+ * Builds the request body that confirms a hold for this payment. Throws if a required field is missing, because the
+ * service would then skip that field's check, and a retry could have a different outcome.
+ */
 function confirmationOf({
   reference,
   totalMinor,
@@ -53,14 +56,15 @@ export async function settlePayment(
     throw undecided(`${reason}: ${message}`);
   }
   const { order } = result;
-  // The service stores texts in this normal form.
+  // The service stores references in Unicode NFC.
   if (order.reference === payment.reference.normalize("NFC")) return { outcome: "ordered", order };
   const became = `the hold became order ${order.number}`;
   if (order.reference === undefined)
     throw undecided(
       `${became}, which shows no reference; it was confirmed without one, or its customer was erased`,
     );
-  // If the hold was confirmed without a settlement, the order's reference may name the basket and not another payment.
+  // The order has another reference. If the hold was confirmed without `settlePayment`, that reference may name the
+  // shopping basket and not another payment.
   const found = reply.hold(await api.readCurrent(holdPath));
   if (found.kind === "found" && found.hold.settled === true)
     return { outcome: "refund", cause: "paid-twice" };

@@ -1,7 +1,7 @@
 /** Signs the JWT with which a buyer's browser calls the market (docs/access.md). For the shop's server only. */
 
 export interface BuyerTokenOptions {
-  /** The secret of a key with the scope `checkout`: `bzk_…`. */
+  /** The secret of an API key with the scope `checkout`. It begins with `bzk_`. */
   readonly secret: string;
   /** Your id for the buyer: 1 to 128 characters in Unicode's form NFC. It becomes the `customer` of their holds. */
   readonly customer: string;
@@ -23,7 +23,8 @@ export async function signBuyerToken({
     throw new TypeError(
       "secret must be an API key's secret, which begins with bzk_. `bazaar key add web --scope checkout` makes one.",
     );
-  // Normalising here could give two of the shop's accounts the same holds and orders.
+  // A customer that is not in NFC is refused and not normalised, because normalising could give two of the shop's
+  // accounts the same holds and orders.
   if (
     typeof customer !== "string" ||
     customer === "" ||
@@ -40,7 +41,7 @@ export async function signBuyerToken({
 
 /** A JWT with HS256, in the compact form of RFC 7515, section 7.1. */
 async function signJwt(secret: string, keyId: string, claims: object): Promise<string> {
-  // Tests under jsdom have neither of these globals, but they have Node's modules.
+  // Prefer Node's modules, because tests that run under jsdom lack the globals `crypto.subtle` and `TextEncoder`.
   const { subtle } = globalThis.process?.getBuiltinModule?.("node:crypto") ?? crypto;
   const { TextEncoder } = globalThis.process?.getBuiltinModule?.("node:util") ?? globalThis;
   const utf8 = new TextEncoder();

@@ -1,6 +1,8 @@
-/** Keeps the token that the caller's function has returned, until it expires or is refused. */
+/** Caches the token that the client's `token` function has returned, until it expires or the service refuses it. */
 
-/** A token is renewed this long before it expires, because the service counts an expired one as wrong credentials. */
+/**
+ * A token is renewed this long before it expires, because the service treats an expired token like wrong credentials.
+ */
 const renewAheadMs = 10_000;
 
 export class TokenCache {
@@ -19,7 +21,7 @@ export class TokenCache {
     return Date.now() < this.#renewAtMs ? this.#token : undefined;
   }
 
-  /** Gets a new token from the caller's function. Concurrent callers share the result. */
+  /** Gets a new token from the client's `token` function. Concurrent calls share one renewal. */
   renew(): Promise<string> {
     this.#renewal ??= this.#obtainChecked().then((token) => {
       const renewAtMs = expiryMs(token) - renewAheadMs;
@@ -33,7 +35,9 @@ export class TokenCache {
     return this.#renewal;
   }
 
-  /** After a renewal has failed or taken too long, the next one calls the function again. */
+  /**
+   * Gives up a renewal that has failed or taken too long, so that the next `renew` calls the `token` function again.
+   */
   abandon(renewal: Promise<string>): void {
     if (this.#renewal === renewal) this.#renewal = undefined;
   }

@@ -9,7 +9,7 @@ import { signBuyerToken } from "./sign-buyer-token.ts";
 const secret = "bzk_17_a-b_c";
 const invalid: Fault = { kind: "status", status: 401, reason: "invalid-token" };
 
-test("a buyer's token names the key and the customer, and is signed with the secret's text", async (t) => {
+test("signBuyerToken makes a JWT that names the API key and the customer, and is signed with the key's secret", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 5_000 });
   const [head = "", claims = "", signature] = (await signBuyerToken({ secret, customer: "Zoë" })).split(".");
   assert.deepEqual(
@@ -22,7 +22,7 @@ test("a buyer's token names the key and the customer, and is signed with the sec
   assert.equal(signature, createHmac("sha256", secret).update(`${head}.${claims}`).digest("base64url"));
 });
 
-test("a token is not signed with options that the market would refuse", async () => {
+test("signBuyerToken throws for a secret, customer or lifetime that the market would refuse", async () => {
   const wrong = {
     secret: ["operator's token", "bzk_17_a\n", undefined],
     customer: ["", "x".repeat(129), "Zoe\u0308", 7],
@@ -37,7 +37,7 @@ test("a token is not signed with options that the market would refuse", async ()
   await signBuyerToken({ secret, customer: "🫖".repeat(128), expiresIn: 86_400 });
 });
 
-test("calls share one cached token until shortly before it expires", async (t) => {
+test("the client reuses one token for all calls until shortly before the token expires", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 0 });
   const token = t.mock.fn(() => signBuyerToken({ secret, customer: "ada", expiresIn: 60 }));
   const { client, service } = await startClientAndService(t, {}, { token });
@@ -50,7 +50,7 @@ test("calls share one cached token until shortly before it expires", async (t) =
   assert.equal(service.requests.at(-1)?.authorization, `Bearer ${await token.mock.calls[1]?.result}`);
 });
 
-test("a device whose clock is ahead does not ask for a token with every call", async (t) => {
+test("on a device whose clock is ahead, so that tokens seem expired, the client does not fetch a new token for every call", async (t) => {
   const signed = await signBuyerToken({ secret, customer: "ada" });
   t.mock.timers.enable({ apis: ["Date"], now: Date.now() + 7_200_000 });
   const token = t.mock.fn(() => signed);
@@ -59,7 +59,7 @@ test("a device whose clock is ahead does not ask for a token with every call", a
   assert.equal(token.mock.callCount(), 1);
 });
 
-test("a call renews a rejected token once, and keeps its idempotency key", async (t) => {
+test("after a 401, a call renews its token once and retries with the same idempotency key", async (t) => {
   let count = 0;
   const faults = [invalid, undefined, invalid, invalid];
   const { client, service } = await startClientAndService(
@@ -75,7 +75,7 @@ test("a call renews a rejected token once, and keeps its idempotency key", async
   );
 });
 
-test("if token renewal fails after a lost attempt, the outcome is unknown, and the next call renews again", async (t) => {
+test("if token renewal fails after an attempt whose reply was lost, the order's outcome is unknown, and the next call renews again", async (t) => {
   const cause = new Error("signed out");
   const token = t.mock.fn(() => "t");
   token.mock.mockImplementationOnce(() => {
@@ -92,7 +92,7 @@ test("if token renewal fails after a lost attempt, the outcome is unknown, and t
   assert.equal((await client.order(sampleOrder, "a")).facts.replayed, true);
 });
 
-test("a token callback that hangs or returns no token fails the call, and `close` ends the wait", async (t) => {
+test("a call fails if the token function hangs or returns no token, and closing the client ends the wait for a token", async (t) => {
   const results = [new Promise<string>(() => {}), "<h1>Sign in</h1>", new Promise<string>(() => {})];
   const { client, service } = await startClientAndService(
     t,

@@ -30,7 +30,7 @@ for (const [name, create] of Object.entries(transports)) {
     return transport;
   };
 
-  test(`${name}: a request arrives with its length, and the reply with its headers`, async (t) => {
+  test(`the ${name} transport sends a request's method, path, headers and body, and parses the reply's headers`, async (t) => {
     const transport = await against(t, (request, response) => {
       const { method, url, headers } = request;
       response.writeHead(429, { "retry-after": "2", "bazaar-position": "7", "idempotent-replayed": "true" });
@@ -48,14 +48,14 @@ for (const [name, create] of Object.entries(transports)) {
     });
   });
 
-  test(`${name}: a redirection is not followed`, async (t) => {
+  test(`the ${name} transport does not follow a redirect`, async (t) => {
     const transport = await against(t, ({ url }, response) =>
       response.writeHead(url === "/b" ? 200 : 302, { location: "/b" }).end(),
     );
     assert.partialDeepStrictEqual(await transport.send(change, patient), { status: 302 });
   });
 
-  test(`${name}: a reply that breaks off is lost, and its request may have had an effect`, async (t) => {
+  test(`the ${name} transport reports a reply that breaks off as lost, and its request as possibly executed`, async (t) => {
     const transport = await against(t, (request, response) =>
       response.write("{", () => request.socket.destroy()),
     );
@@ -63,7 +63,7 @@ for (const [name, create] of Object.entries(transports)) {
     assert.partialDeepStrictEqual(await transport.send(change, patient), expected);
   });
 
-  test(`${name}: the idle timeout and the deadline each end an attempt, even in mid-reply`, async (t) => {
+  test(`the ${name} transport ends an attempt at the idle timeout or at the deadline, even in the middle of a reply`, async (t) => {
     const transport = await against(t, (_, response) => response.write("{"));
     for (const limit of ["silenceMs", "wholeMs"]) {
       const outcome = await transport.send(change, { ...patient, [limit]: 100 });
@@ -71,7 +71,7 @@ for (const [name, create] of Object.entries(transports)) {
     }
   });
 
-  test(`${name}: \`close\` ends a request`, { timeout: 30_000 }, async (t) => {
+  test(`closing the ${name} transport ends a pending request`, { timeout: 30_000 }, async (t) => {
     const transport: Transport = await against(t, () => transport.close());
     assert.partialDeepStrictEqual(await transport.send(change, patient), { kind: "lost", definite: false });
   });

@@ -12,7 +12,10 @@ export interface Attempt {
   readonly path: string;
   readonly headers: Record<string, string>;
   readonly body: string | Uint8Array<ArrayBuffer> | undefined;
-  /** Only for `FetchTransport`: return the body of a 200 unread, as `stream`. It stays open until this signal is aborted. */
+  /**
+   * Only for `FetchTransport`. If set, the body of a 200 reply is returned unread, as `stream`, and stays open until
+   * this signal is aborted.
+   */
   readonly streamUntil?: AbortSignal;
 }
 
@@ -37,7 +40,10 @@ export type AttemptOutcome =
       /** The `Idempotency-Key` with which the same request can be repeated. */
       readonly key: string | undefined;
       readonly retryAfterMs: number | undefined;
-      /** See `streamUntil`. Returns the next piece of text, or `undefined` at the end. Rejects if the connection breaks. */
+      /**
+       * Reads the next chunk of a streamed reply (see `streamUntil`). Resolves to `undefined` at the end, and rejects
+       * if the connection breaks.
+       */
       readonly stream?: () => Promise<string | undefined>;
     }
   /** `definite`: no byte of the request can have reached a server. `silent`: the connection stayed open without a reply. */
@@ -45,7 +51,9 @@ export type AttemptOutcome =
 
 export type Answered = Extract<AttemptOutcome, { kind: "answered" }>;
 
-/** The outcome for a complete reply. `header` gets a name in lower case. */
+/**
+ * Builds the outcome of an attempt that got a complete reply. `header` looks up a reply header by its lower-case name.
+ */
 export function answered(
   status: number,
   body: string,

@@ -12,20 +12,26 @@ type ParsedReply<Reply, Optional extends keyof Reply = never> = {
   readonly [Name in keyof Required<Reply> as Exclude<Name, Optional>]: Reply[Name];
 } & Partial<Pick<Reply, Optional>>;
 
-/** Fields that the client omits: inexact decimal amounts, and top-level copies of an order's only line. */
+/**
+ * Reply fields that the client leaves out: inexact decimal amounts, and the top-level copies of the fields of an
+ * order's only line.
+ */
 type RedundantField = "price" | "total" | "name" | "quantity";
 
 export type Side = "buy" | "sell";
 
 /**
- * Facts about a reply besides its body. `startNs` and `endNs` are times of the client's monotonic clock and include
- * all attempts.
+ * A reply's metadata: its status, headers and timing. `startNs` and `endNs` are times of the client's monotonic clock,
+ * and span all attempts.
  */
 export interface ReplyFacts {
   readonly status: number;
-  /** `Bazaar-Position`: the position of the order, of the item's last change, or of the state that a list shows. */
+  /**
+   * The `Bazaar-Position` header: the log position of the order, of the item's last change, or of the state that a list
+   * shows.
+   */
   readonly position: number | undefined;
-  /** Whether this is the stored reply to an earlier request with the same key. */
+  /** Whether this is the stored reply to an earlier request with the same idempotency key. */
   readonly replayed: boolean;
   readonly cache: string | undefined;
   /** How old the data may be. Set only for reads that may be stale. */
@@ -35,7 +41,10 @@ export interface ReplyFacts {
   readonly attempts: number;
 }
 
-/** An item's stock fields. A service that knows locations sends `unitsSold`, unless it hides sales figures. */
+/**
+ * The optional stock fields of an item. `unitsSold` is sent by every service version that supports locations, unless it
+ * hides sales figures.
+ */
 type StockFields =
   | "unitsSold"
   | "hidden"
@@ -51,7 +60,7 @@ type StockFields =
   | "locations";
 
 export interface Item extends Omit<ParsedReply<Api["Item"], StockFields>, "price" | "retired" | "volume"> {
-  /** Units that all orders have traded. 0 if sales figures are hidden from the caller. */
+  /** The total number of units in all orders of this item. 0 if sales figures are hidden from the caller. */
   readonly volume: number;
   /** A retired item cannot be ordered, and is missing from lists. */
   readonly retired: boolean;
@@ -86,22 +95,28 @@ export interface Order
     RedundantField | "order_number" | "type" | "status" | "lines" | "returns"
   > {
   readonly side: Side;
-  /** What was paid: the goods and the adjustments. */
+  /** The amount paid: the goods plus adjustments such as shipping, tax and discounts. */
   readonly grandTotalMinor: number;
-  /** The sum over returns, refunds and the cancellation, less reversals. Always 0 from a service of version 0.3. */
+  /**
+   * The total refunded through returns, refunds and the cancellation, minus reversed refunds. Always 0 from a service
+   * of version 0.3.
+   */
   readonly refundedMinor: number;
   readonly status: string;
   readonly lines: readonly OrderLine[];
-  /** Units that were taken back, without those of a cancellation. */
+  /** The order's returns. Units that came back through a cancellation are not listed. */
   readonly returns: readonly OrderReturn[];
   /**
-   * Set only in the reply to a new order, and only if the market has a token. With the secret, a client without the
-   * token can read the order's customer and reference.
+   * The order's secret, with which a client that lacks the market's token can read the order's customer and reference.
+   * Set only in the reply to a new order, and only if the market has a token.
    */
   readonly secret: string | undefined;
 }
 
-/** Units that are reserved for a buyer. `version` is absent if the service cannot change the lines of a hold. */
+/**
+ * Units that are reserved for a buyer. `version` is absent if the service is too old to support changing a hold's
+ * lines.
+ */
 export interface Hold
   extends Omit<
     ParsedReply<Api["Hold"], "version" | "offer" | "settled" | "refundDue" | "metadata">,
@@ -114,12 +129,12 @@ export interface Hold
 
 /** A sale with a waiting room. */
 export type Sale = Omit<Api["Sale"], "available" | "held" | "waiting"> & {
-  /** This count and `buyers` are 0 if sales figures are hidden from the caller. */
+  /** The number of buyers admitted so far. This and `buyers` are 0 if sales figures are hidden from the caller. */
   readonly admitted: number;
   readonly buyers: number;
 };
 
-/** A customer's request for an item that is sold out. */
+/** A customer's entry on the waiting list for an item that is sold out. */
 export type WaitingListEntry = Api["WaitingListEntry"];
 
 /** Identifies an item by its name, id or sku. */
@@ -131,10 +146,13 @@ export type LineWish = AnyOf<Api["LineToBuy"] | Api["LineToSell"]> & { readonly 
 /** An order to be placed: of one item, identified by name or sku, or with several lines. */
 export type OrderWish = Wish<Api["NewOrder"], LineWish>;
 
-/** Units to be held. `expiresIn`: for how many seconds; by default 600, or as long as the market allows. */
+/**
+ * A request to reserve units. `expiresIn` is the hold's duration in seconds: by default 600, or the market's maximum if
+ * that is less.
+ */
 export type HoldWish = Wish<Api["NewHold"], Omit<LineWish, "minPriceMinor">>;
 
-/** Units of a sale need the `ticket` with which its queue has admitted this customer. */
+/** To buy items that are in a sale, a request needs the `ticket` with which the sale's queue admitted this customer. */
 interface WithTicket {
   readonly ticket?: string | undefined;
 }
@@ -146,7 +164,10 @@ type AnyOf<Forms> = {
     : never;
 };
 
-/** This type is looser than the API's schema: the service checks which price limit is valid for which `type`. */
+/**
+ * The body of a request for an order or hold: one item with its quantity, or several lines. It is looser than the API's
+ * schema, so only the service checks that a price limit fits the order's `type`.
+ */
 type Wish<Forms, Line> = Omit<AnyOf<Forms>, "lines" | "ticket"> &
   WithTicket &
   (
@@ -164,10 +185,13 @@ export interface HoldChange extends KnownVersion, WithTicket {
   readonly lines: readonly Omit<LineWish, "minPriceMinor">[];
 }
 
-/** The expected state of the hold, and a `reference` for the order that replaces the hold's reference. */
+/**
+ * The options for confirming a hold: the state that you expect it to have, and a `reference` for the order, which
+ * replaces the hold's own.
+ */
 export interface Confirmation extends Omit<Api["Confirmation"], "version">, KnownVersion {}
 
-/** Selects the holds that match all given conditions. It needs `customer`, `name` or `ids`. */
+/** Selects the holds to release: those that match all given conditions. It needs `customer`, `name` or `ids`. */
 export type HoldRelease = Api["HoldRelease"];
 
 /** An item to be added. It needs `quantity`, `locations` or `uses`. */
@@ -180,13 +204,19 @@ export type NewItem = ItemToAdd & { readonly quantity: number };
 export type NewItemWithoutQuantity = Omit<ItemToAdd, "quantity" | "location"> &
   (Required<Pick<ItemToAdd, "locations">> | Required<Pick<ItemToAdd, "uses">>);
 
-/** Changes to an item. Fields that are left out stay unchanged, and `null` removes a term. */
+/**
+ * Changes to an item. Fields that are left out stay unchanged, and `null` removes a term of sale, such as a purchase
+ * limit.
+ */
 export type ItemChange = Api["ItemChange"];
 
-/** The terms that the variants of a product share. */
+/** A product, with the terms of sale (limits and sale dates) that its variants share. */
 export type Product = Api["Product"];
 
-/** Fields that are left out stay unchanged, and `null` removes a term. */
+/**
+ * Changes to a product. Fields that are left out stay unchanged, and `null` removes a term of sale, such as a purchase
+ * limit.
+ */
 export type ProductChange = Api["ProductChange"];
 
 /** A place where units are, such as a warehouse. */
@@ -197,7 +227,7 @@ export type NewLocation = Api["NewLocation"];
 /** Units that were moved between two locations. */
 export type Transfer = Api["Transfer"];
 
-/** Free units to be moved. */
+/** A request to move available units to another location. */
 export type TransferWish = Api["NewTransfer"];
 
 /** The service refused the request, which had no effect. */
@@ -206,23 +236,26 @@ export interface Refused {
   readonly reason: string;
   readonly message: string;
   readonly status: number;
-  /** The available quantity, if the stock was too low. With `usedBy`, this is the used item's quantity. */
+  /**
+   * The available quantity, if the stock was too low. If `usedBy` is set, this is the quantity of the bundle's
+   * component.
+   */
   readonly available: number | undefined;
-  /** The current price, if the refusal is about the price. */
+  /** The item's current price, if the refusal is about the price. */
   readonly priceMinor: number | undefined;
-  /** The order that the request is about, or that the hold has become. */
+  /** The number of the order that the request is about, or that the hold has become. */
   readonly order: number | undefined;
   /** The longest possible hold in seconds, if the requested hold was too long. */
   readonly secondsLeft: number | undefined;
   /** The item that the refusal is about. */
   readonly name?: string;
-  /** The product whose limit was reached, or that does not exist. */
+  /** The product whose purchase limit was reached, or that does not exist. */
   readonly product?: string;
   /** Set for `insufficient-stock`: the ordered bundle, if `name` is one of its components. */
   readonly usedBy?: string;
-  /** Set for `insufficient-stock`: units that are held for others, and may come back. */
+  /** Set for `insufficient-stock`: the units that are held for other buyers, and may become available again. */
   readonly held?: number;
-  /** The location that does not exist, does not sell, or exists already. */
+  /** The location that the refusal is about: it does not exist, its stock is not for sale, or it exists already. */
   readonly location?: string;
   /** Set for `hold-changed`: the hold's present version. */
   readonly version?: number;
@@ -241,17 +274,17 @@ export interface Refused {
   readonly sale?: string;
   /** Set for `not-admitted`: `no-ticket`, `other-customer`, `waiting`, `missed` or `used`. */
   readonly why?: string;
-  /** Set for `refund-due`: why the units could not be taken again. */
+  /** Set for `refund-due`: why the units of the ended hold could not be reserved again. */
   readonly cause?: string;
-  /** Set for `buyer-limit`: `units`, `seconds` or `items`. */
+  /** Set for `buyer-limit`: which limit was reached (`units`, `seconds` or `items`). */
   readonly limit?: string;
   /** Set for `buyer-limit`: the time until the limit resets. */
   readonly retryAfterMs?: number;
 }
 
-/** Fields of the result of every change. */
+/** The fields that the result of every write request has. */
 export interface Concluded {
-  /** The change's `Idempotency-Key`. */
+  /** The `Idempotency-Key` with which the request was sent. */
   readonly key: string;
   readonly facts: ReplyFacts;
 }
@@ -269,19 +302,22 @@ export type BatchResult = (
 ) &
   Concluded;
 
-/** `hold` shows the state after the change. */
+/** The result of making or changing a hold: the `hold` in its new state, or a refusal. */
 export type HoldResult = ({ readonly kind: "held"; readonly hold: Hold } | Refused) & Concluded;
 
 export type ReleaseResult = ({ readonly kind: "released"; readonly hold: Hold } | Refused) & Concluded;
 
-/** `released` counts the released holds. If `remaining` is above 0, call again with a new key. */
+/**
+ * The result of `releaseHolds`. `released` counts the released holds. If `remaining` is above 0, call again with a new
+ * idempotency key.
+ */
 export type ReleaseManyResult = (
   | { readonly kind: "released"; readonly released: number; readonly remaining: number }
   | Refused
 ) &
   Concluded;
 
-/** `product` shows the state after the change. */
+/** The result of changing a product: the `product` in its new state, or a refusal. */
 export type ProductChangeResult = ({ readonly kind: "changed"; readonly product: Product } | Refused) &
   Concluded;
 
@@ -293,13 +329,13 @@ export type TransferResult = ({ readonly kind: "transferred"; readonly transfer:
 
 export type Cancellation = Pick<Api["NewReturn"], "note" | "restock">;
 
-/** `order` shows the state after the cancellation. */
+/** The result of cancelling an order: the cancelled `order`, or a refusal. */
 export type CancelResult = ({ readonly kind: "cancelled"; readonly order: Order } | Refused) & Concluded;
 
-/** Units of an order to be taken back. */
+/** A request to record that units of an order were returned. */
 export type ReturnWish = Api["NewReturn"];
 
-/** `order` shows the state after the return. */
+/** The result of a return: the `order` after the return, or a refusal. */
 export type ReturnResult = ({ readonly kind: "returned"; readonly order: Order } | Refused) & Concluded;
 
 export interface Webhook extends Pick<ParsedReply<Api["Webhook"]>, "id" | "url" | "delivered" | "error"> {
@@ -307,52 +343,61 @@ export interface Webhook extends Pick<ParsedReply<Api["Webhook"]>, "id" | "url" 
   readonly status: string;
   /** The signing secret. It appears only in the results of `addWebhook` and `rotateWebhook`. */
   readonly secret: string | undefined;
-  /** Until when the previous secret also signs deliveries after a rotation. */
+  /** After `rotateWebhook`, the time until which deliveries are also signed with the previous secret. */
   readonly overlapEndsAt?: string;
 }
 
 export type WebhookResult = ({ readonly kind: "changed"; readonly webhook: Webhook } | Refused) & Concluded;
 
-/** A key with which a program calls the market. */
+/** An API key, with which a program calls the market. */
 export type ApiKey = Api["Key"];
 
 export type Scope = ApiKey["scopes"][number];
 
-/** A key to be added. */
+/** An API key to be added. */
 export type NewApiKey = Api["NewKey"];
 
-/** Only this result has the `secret`. As in every result, `key` is the `Idempotency-Key`. */
+/**
+ * The result of `addKey`. No other result has the API key's `secret`. As in every result, the field `key` is the
+ * `Idempotency-Key`.
+ */
 export type NewApiKeyResult = (
   | { readonly kind: "added"; readonly apiKey: ApiKey; readonly secret: string }
   | Refused
 ) &
   Concluded;
 
-/** `apiKey` shows the state after the change. */
+/** The result of changing an API key: the `apiKey` in its new state, or a refusal. */
 export type ApiKeyResult = ({ readonly kind: "changed"; readonly apiKey: ApiKey } | Refused) & Concluded;
 
-/** The access mode, and the limits for buyers and anonymous callers. */
+/** The market's access mode, and its limits for buyers and anonymous callers. */
 export type Access = Api["Access"];
 
-/** Fields that are left out stay unchanged. */
+/** Changes to the market's access settings. Fields that are left out stay unchanged. */
 export type AccessChange = Api["AccessChange"];
 
-/** `access` shows the state after the change. */
+/** The result of changing the access settings: the new settings, or a refusal. */
 export type AccessResult = ({ readonly kind: "changed"; readonly access: Access } | Refused) & Concluded;
 
-/** Who made a change: a key, or a buyer whose token that key has signed. */
+/** Who made a change: an API key, or a buyer whose token that API key has signed. */
 export type Actor = ParsedReply<Api["Actor"]>;
 
 export interface ImportOptions {
-  /** Only say what would change, and list every problem. */
+  /** Import nothing, but report what would change and list every problem. */
   readonly dryRun?: boolean;
-  /** Quantities replace the stock of existing items. */
+  /** If set, the file's quantities replace the stock of existing items. */
   readonly setStock?: boolean;
-  /** What to do with rows that look like items with corrected titles (docs/files.md). Default: the market's `--import-similar`. */
+  /**
+   * What to do with a row that looks like an existing item whose title was corrected (docs/files.md). Default: the
+   * market's `--import-similar`.
+   */
   readonly similar?: "warn" | "ask" | "same" | "new";
   /** The decimal separator, if it cannot be detected from the file. */
   readonly decimal?: "comma" | "point";
-  /** Maps columns to the file's headings, such as `{ price: "Regular price" }`. `""` means that the file lacks the column. */
+  /**
+   * Maps item fields to the file's headings, such as `{ price: "Regular price" }`. `""` means that the field is not
+   * imported.
+   */
   readonly columns?: Readonly<Record<string, string>>;
   /** The stock location for rows that do not name one. */
   readonly location?: string;
@@ -360,11 +405,11 @@ export interface ImportOptions {
   readonly sheet?: string;
   /** The encoding of a file that is given as bytes, such as `windows-1250`. Set it if the encoding cannot be recognised. */
   readonly encoding?: string;
-  /** Why the stock changes. The feed shows it. */
+  /** The reason for the stock changes, which the change feed shows. */
   readonly note?: string;
 }
 
-/** The numbers of items that were, or would be, added, changed and left as they are. */
+/** The summary of an import: how many items were added, changed and left unchanged, or would be in a dry run. */
 export interface Imported
   extends Pick<Api["Imported"], "added" | "changed" | "unchanged" | "ignoredColumns">,
     Partial<Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations">> {
@@ -386,7 +431,7 @@ export type ForgetResult = (
 ) &
   Concluded;
 
-/** `item` shows the state after the change. */
+/** The result of adding or changing an item: the `item` in its new state, or a refusal. */
 export type ItemChangeResult = ({ readonly kind: "changed"; readonly item: Item } | Refused) & Concluded;
 
 export type ItemResult =
@@ -410,7 +455,7 @@ export type ProductResult =
   | { readonly kind: "found"; readonly product: Product; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };
 
-/** Selects the items of a list. */
+/** Filters and sorts a list of items. */
 export interface ItemFilter {
   readonly topic?: string;
   /** Selects only the variants of this product. */
@@ -427,50 +472,56 @@ export interface ItemFilter {
   readonly limit?: number;
 }
 
-/** Selects the orders of a list. */
+/** Filters a list of orders. */
 export interface OrderFilter {
   /** Selects only orders of the item with this name. */
   readonly name?: string;
-  /** Works like `name`, but also selects orders of bundles that took units of the item. Requires the scope `read`. */
+  /** Selects orders of the item with this name, and orders of bundles that contain it. Requires the scope `read`. */
   readonly uses?: string;
-  /** Narrows `uses` to orders that still have units which were sold while the item did not require shipping. */
+  /**
+   * Together with `uses`, selects only orders that still have units which were sold while the item was not marked as
+   * requiring shipping.
+   */
   readonly shippingMissed?: boolean;
   readonly customer?: string;
   readonly reference?: string;
   /** Selects only orders with a higher number. */
   readonly after?: number;
-  /** Selects only orders with a lower number. The `next` of a page gives the following page. */
+  /** Selects only orders with a lower number. Pass a page's `next` to get the following page. */
   readonly before?: number | string;
   /** Selects only orders from this time on, such as `2027-03-01T09:00:00Z`. */
   readonly since?: string;
   /** Selects only orders before this time. */
   readonly until?: string;
   readonly status?: "filled" | "cancelled";
-  /** `unfulfilled`, `partial` or `fulfilled`, or several with commas between them. */
+  /** Selects orders by shipping status: `unfulfilled`, `partial` or `fulfilled`, or several, separated by commas. */
   readonly fulfillment?: string;
-  /** Text in the customer, a reference, an item's name, metadata or tracking. A page may be empty and still have a `next`. */
+  /**
+   * Text to search for in an order's customer, reference, item names, metadata or tracking. A page of results may be
+   * empty and still have a `next`.
+   */
   readonly q?: string;
   readonly limit?: number;
 }
 
-/** Selects the active holds of a list. */
+/** Filters a list of active holds. */
 export interface HoldFilter {
   readonly customer?: string;
-  /** Selects only holds with units of the item with this name, also through `uses`. */
+  /** Selects only holds with units of the item with this name, including holds of bundles that contain it. */
   readonly name?: string;
   /** The size of a page, from 1 to 1,000; default 100. */
   readonly limit?: number;
 }
 
-/** Selects changes of the market. */
+/** Filters the change feed. */
 export interface ChangeFilter {
-  /** Selects only changes after this position. The `next` of a page gives the following page. */
+  /** Selects only changes after this log position. Pass a page's `next` to get the following page. */
   readonly after?: number | string;
   /** Selects only changes that moved the stock of the item with this name. */
   readonly name?: string;
   /** The size of a page, from 1 to 1,000; default 100. */
   readonly limit?: number;
-  /** If there is nothing yet, wait for the next change for this many seconds, at most 30. */
+  /** If there are no such changes yet, the service waits up to this many seconds for one (a long poll). At most 30. */
   readonly wait?: number;
 }
 
@@ -497,7 +548,7 @@ export interface StockMovement extends Omit<Api["StockMovement"], "held"> {
   readonly held: number;
 }
 
-/** A change of the market. */
+/** One event in the market's change feed. */
 export type Change = {
   /** A stable id, by which a program recognises a change that it has already read. */
   readonly id: string;
@@ -590,7 +641,7 @@ export interface ClientCounters {
   retries504: number;
   /** Retries because the service was overloaded, or this client sent too many requests. */
   retries429: number;
-  /** Retries of changes, for any of these reasons. */
+  /** Retries of write requests, whatever their cause. */
   ordersResent: number;
 }
 
@@ -598,9 +649,12 @@ type OfOrder<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly number: num
 
 type Reversal = OfOrder<{ readonly refundId: number; readonly refundMinor: number }>;
 
-/** A change of an order that a restore has reapplied. The shop has already paid or shipped it, and must not do so again. */
+/**
+ * A change to an order that was reapplied when the market was restored from a backup. The shop has already paid or
+ * shipped it, and must not do so again.
+ */
 interface CarriedChange {
-  /** The position at which an earlier market made the change. */
+  /** The log position of the original change, before the restore. */
   readonly position: number;
   readonly kind: string;
   /** The order's number. */
@@ -612,7 +666,7 @@ interface CarriedChange {
   readonly fulfillment?: OfOrder<Partial<Api["Fulfillment"]>>;
 }
 
-/** The changes of the feed that follow an order, besides its returns and its cancellation. */
+/** The events in the change feed that concern an existing order, other than its returns and its cancellation. */
 export type OrderEvent =
   | { readonly kind: "order-fulfilled"; readonly fulfillment: OfOrder<Api["Fulfillment"]> }
   | { readonly kind: "fulfillment-cancelled"; readonly fulfillment: OfOrder<Pick<Api["Fulfillment"], "id">> }

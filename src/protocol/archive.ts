@@ -1,4 +1,7 @@
-/** The archive configuration that order replicas receive, and the status that they report. Times are Unix milliseconds. */
+/**
+ * The configuration of the backup archive that order replicas receive, and the archive status that they report. Times
+ * are Unix milliseconds.
+ */
 import { dayMs } from "../lib/iso-time.ts";
 
 export interface ArchiveConfig {
@@ -10,26 +13,29 @@ export interface ArchiveConfig {
   readonly data: string;
 }
 
-/** The time from one full copy to the next. */
+/** The interval between two full copies of the market's state in the backup archive. */
 export const fullCopyEveryMs = (keepDays: number): number => Math.min(1, keepDays / 2) * dayMs;
 
-/** The interval between runs of the archive's maintenance. */
+/** The interval between maintenance runs of the backup archive. */
 export const maintenanceEveryMs = (keepDays: number): number =>
   Math.min(15 * 60_000, fullCopyEveryMs(keepDays) / 2);
 
-/** The target for how far the archive may lag behind the log. */
+/** The target for how far the backup archive may lag behind the replicated log. */
 export const archiveLagMaxMs = 5_000;
 
 /** The result of listing and verifying the archive. */
 export interface ArchiveSurvey {
-  /** Whether the archive has a full copy, with neither a gap nor damage after it. */
+  /**
+   * Whether the archive has a full copy of the market's state, and the log after that copy has neither a gap nor
+   * damage.
+   */
   readonly isRestorable: boolean;
   readonly surveyedAtMs?: number;
   /** The newest object that is known to be damaged. */
   readonly damaged?: string;
   /** The time of the newest full copy. */
   readonly fullCopyAtMs?: number;
-  /** Times between two full copies that cannot be restored. */
+  /** The periods, each between two full copies, to which the market cannot be restored. */
   readonly gaps: readonly { readonly fromMs: number; readonly toMs: number }[];
 }
 
@@ -42,13 +48,21 @@ export interface ArchiveWarning {
   readonly title: string;
   readonly meaning: string;
   readonly advice: string;
-  /** If true, archive maintenance withdraws the warning once its cause is gone, and runs more often until then. */
+  /**
+   * If true, archive maintenance withdraws the warning once its cause is gone. Maintenance runs more often until then.
+   */
   readonly isProvisional?: boolean;
-  /** By acknowledging the warning, the operator accepts that this market lacks another market's sales up to this log index. */
+  /**
+   * Set if the archive also has the log of another market (`id`) with sales that this market lacks. By acknowledging
+   * the warning, the operator accepts the loss of those sales up to the log index `index`.
+   */
   readonly accepts?: { readonly id: string; readonly index: number };
 }
 
-/** A replica's view of the archive. The survey's fields are absent until the first survey is complete. */
+/**
+ * The backup archive's status as one replica sees it. The `ArchiveSurvey` fields are absent until the archive has been
+ * listed and verified once.
+ */
 export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly location: string;
   /** The age of the oldest command that this replica has not yet seen in the archive. */
@@ -61,7 +75,10 @@ export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly acknowledged?: ArchiveLosses;
 }
 
-/** Merges the replicas' views of the archive. The latest survey wins; surveys by version 0.3 have no time. */
+/**
+ * Merges the replicas' reports about the archive into one. The report with the latest survey is used; surveys by
+ * version 0.3 have no time.
+ */
 export function mergeArchiveStatuses(
   reports: readonly ArchiveStatus[],
   ofLeader: ArchiveStatus | undefined,

@@ -1,11 +1,11 @@
 /**
- * The protocol for copying the state of a replica: the *copier* sends one request at a time, and the *source*
- * replies. So each side holds only one part in memory, and the copier controls the pace. State and rows are sent in
- * the market's encoding, which is opaque here.
+ * The protocol for copying the state of a replica: the *copier* sends one request at a time, and the *source* replies.
+ * So each side holds only one part in memory, and the copier controls the pace. State and rows are sent in the market's
+ * encoding, which is opaque here.
  *
- * A leader also uses this protocol to ask its peers which rules they know, before the market adopts new ones. An
- * older version does not know that request and closes the connection, which is an answer too. Followers ask
- * their leader in the same way what it has written into the archive.
+ * Before the market adopts a new rules version, the leader also uses this protocol to ask its peers which versions they
+ * support. An older peer does not know that request and closes the connection, which also answers the question.
+ * Followers use the protocol to ask their leader what it has written into the backup archive.
  */
 
 import { DecodeError } from "../lib/bytes.ts";
@@ -27,20 +27,29 @@ const failureCode: Codec<FailureCode> = {
 
 /** The requests from the copier to the source. */
 export const copyRequests = {
-  /** Keep a snapshot of a state that includes this index. Sent once, first. The reply is the first part of the state. */
+  /**
+   * Asks the source to take a snapshot of a state that includes the log index `atLeast`. Sent once, as the first
+   * request. The reply is the first part of that state.
+   */
   begin: frame(48, record("a message", { atLeast: varint<LogIndex>() })),
   /** Request the next part of the state. */
   more: frame(49, record("a message", {})),
-  /** Request orders of that state, from the number `cursor` on. */
+  /** Requests the snapshot's orders, beginning with the order number `cursor`. */
   orders: frame(50, record("a message", { cursor: varint() })),
-  /** Request answers to client keys, or cancellations, of that state, after the position `cursor`. */
+  /**
+   * These two request the snapshot's stored replies for idempotency keys, and its order cancellations, after the log
+   * position `cursor`.
+   */
   answers: frame(51, record("a message", { cursor: varint() })),
   cancellations: frame(55, record("a message", { cursor: varint() })),
-  /** Request rows of the journal after `cursor`. Sent only if the market keeps a journal, so every replica understands it. */
+  /**
+   * Requests rows of the change journal after `cursor`. It is sent only if the market's rules version has a journal, so
+   * every replica understands it.
+   */
   journal: frame(57, record("a message", { cursor: varint() })),
-  /** Which rules of the market are known to every process that is connected to this replica? Allowed at any time. */
+  /** Asks for the newest rules version that all processes connected to this replica support. Allowed at any time. */
   rules: frame(56, record("a message", {})),
-  /** Which segments has this replica recently written into its archive? Allowed at any time. */
+  /** Asks which log segments this replica has recently written into the backup archive. Allowed at any time. */
   archived: frame(58, record("a message", {})),
 } as const;
 export type CopyRequest = MessageOf<typeof copyRequests>;
@@ -55,17 +64,17 @@ export const copyReplies = {
       term: varint<Term>(),
       /** Whether another part follows. */
       more: boolean,
-      /** The concatenation of all parts is the encoded state. */
+      /** One part of the encoded state. The receiver concatenates all parts. */
       bytes,
     }),
   ),
-  /** The number of rows, then each row. 0 means that there are no more. */
+  /** A page of rows: their count, then each row. A count of 0 means that there are no more. */
   rows: frame(53, record("a message", { rows: bytes })),
   /** The request failed, and the connection ends. */
   refused: frame(54, record("a message", { code: failureCode })),
-  /** All rules up to this version are known. */
+  /** The replica and its connected processes support all rules versions up to this one. */
   rules: frame(56, record("a message", { version: varint() })),
-  /** The object keys of the segments, as UTF-8, one in each line. */
+  /** The object keys of the recently archived log segments, as UTF-8, one per line. */
   archived: frame(58, record("a message", { keys: bytes })),
 } as const;
 export type CopyReply = MessageOf<typeof copyReplies>;

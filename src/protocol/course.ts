@@ -1,6 +1,6 @@
 /**
- * The configurations of the processes of the published protocol (lab/course), which is unsafe and exists for teaching
- * and for testing the checkers: `bazaar up --log course`.
+ * The process configurations for `bazaar up --log course`, which runs the published course systems' own replication
+ * protocol (lab/course). That protocol is unsafe, and exists for teaching and for testing the consistency checkers.
  */
 import type { Address, ServiceAddress } from "../lib/net/address.ts";
 import type { DialectName } from "./dialects.ts";
@@ -17,14 +17,14 @@ export interface CourseOrderConfig extends CourseProcess {
   /** Every order replica, this one included. */
   readonly orders: readonly ServiceAddress[];
   readonly catalog: ServiceAddress;
-  /** The directory of its log file. */
+  /** The directory of the replica's log file. */
   readonly directory: string;
 }
 
 export interface CourseCatalogConfig extends CourseProcess {
   readonly role: "catalog";
   readonly listen: Address;
-  /** The directory of its stock file. */
+  /** The directory of the catalog's stock file. */
   readonly directory: string;
   /** The market's definition, validated by the supervisor (market/definition/definition.ts). */
   readonly market: unknown;
@@ -34,7 +34,7 @@ export interface CourseFrontendConfig extends CourseProcess {
   readonly role: "frontend";
   readonly orders: readonly ServiceAddress[];
   readonly catalog: ServiceAddress;
-  /** The address of its HTTP server. */
+  /** The address of the front-end's HTTP server. */
   readonly listen: Address;
   /** The number of items that the front-end caches. 0 disables the cache. */
   readonly cache: number;

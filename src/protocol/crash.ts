@@ -1,4 +1,4 @@
-/** What a process tells its supervisor when an error ends it. */
+/** What a process tells its supervisor when it crashes with an error. */
 
 export interface Crash {
   /** The error's message, in one line. The process's log has the stack. */
@@ -9,7 +9,10 @@ export interface Crash {
 
 const errorCharactersMax = 500;
 
-/** A bug: applying a log entry threw `cause`. It names only the kinds of commands, because their fields may name customers. */
+/**
+ * Thrown when applying a log entry throws, which is always a bug. The message names only the kinds of the entry's
+ * commands, because their fields may identify customers.
+ */
 export class EntryError extends Error {
   override readonly name = "EntryError";
   readonly entry: number;

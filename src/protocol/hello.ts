@@ -14,17 +14,17 @@ const roles = ["order", "frontend", "catalog", "copier"] as const;
 
 export interface Hello {
   readonly cluster: string;
-  /** `copier`: a replica that copies the state of another one. */
+  /** The role of the connecting process. A `copier` is a replica that copies the state of another one. */
   readonly role: (typeof roles)[number];
   readonly name: string;
   /**
-   * The id of an order replica, also in the role `copier`. For a front-end, the newest version of the rules that it
-   * knows; older ones send 0.
+   * For an order replica or a `copier`, the replica's id. A front-end instead sends the newest rules version that it
+   * supports; older front-ends send 0.
    */
   readonly id: number;
   /**
-   * For an order replica, a number that increases with every start. For a front-end a random number, which is not
-   * compared.
+   * For an order replica, a number that increases with every start of the process. A front-end sends a random number,
+   * which receivers do not compare.
    */
   readonly incarnation: number;
 }
@@ -33,7 +33,7 @@ const knownRole = checked(string, (role) =>
   roles.some((one) => one === role) ? undefined : `the peer has the unknown role ${role}`,
 );
 
-/** The fields of a hello after the protocol version. */
+/** The fields of the handshake message that follow the protocol version. */
 const identity = record("a hello", {
   cluster: string,
   role: knownRole as Codec<Hello["role"]>,
@@ -43,8 +43,9 @@ const identity = record("a hello", {
 });
 
 /**
- * Frame kinds are unique across all protocols: 1–14 common, 15–31 and 80–95 front-ends and catalogs (service.ts),
- * 32–47 the embedded log, 48–63 copying a replica's state (copy.ts), 64–66 the published protocol (lab/course).
+ * The handshake frame, which has kind 1. Frame kinds are unique across all protocols: 1–14 common, 15–31 and 80–95
+ * front-ends and catalogs (service.ts), 32–47 the embedded log, 48–63 copying a replica's state (copy.ts), 64–66 the
+ * published protocol (lab/course).
  */
 export const helloFrame: Outgoing<Hello> = {
   kind: 1,
@@ -54,7 +55,10 @@ export const helloFrame: Outgoing<Hello> = {
   },
 };
 
-/** Throws `DecodeError` if the peer has another protocol version or belongs to another cluster. */
+/**
+ * Decodes a handshake frame. Throws `DecodeError` if the peer has another protocol version or belongs to another
+ * cluster.
+ */
 export function readHello(body: ByteReader, cluster: string): Hello {
   const version = body.u8();
   if (version !== wireVersion)

@@ -1,20 +1,22 @@
 /**
- * The protocol between the leader and a front-end for cache leases (docs/design/caches.md; leases were
- * introduced by Gray and Cheriton, SOSP 1989). A front-end may answer from its cache only while it holds a lease.
+ * The protocol between the leader and a front-end for cache leases (docs/design/caches.md; leases were introduced by
+ * Gray and Cheriton, SOSP 1989). A front-end may answer from its cache only while it holds a lease.
  *
- * A lease belongs to a *session*. During a session the leader sends the front-end an `invalidation` for every entry
- * that it appends, and does not commit the entry until the front-end has acknowledged it or the lease has ended. So a
- * front-end with a lease knows of every change that any client can have seen. All messages use one connection and
- * stay in order: a grant precedes the invalidations of its session, and the session ends with the connection.
+ * A lease belongs to a *session*, which lasts while the lease is renewed without a gap. During a session the leader
+ * sends the front-end an `invalidation` for every entry that it appends, and does not commit the entry until the
+ * front-end has acknowledged it or the lease has ended. So a front-end with a lease knows of every change that any
+ * client can have seen. All messages use one connection and stay in order: a grant precedes the invalidations of its
+ * session, and the session ends with the connection.
  *
- * A front-end can give its acknowledgement in advance, with a `claim` of the items that it is about to order.
+ * A front-end can give its acknowledgement in advance, by sending a `claim` that lists the items that it is about to
+ * order.
  */
 import type { Codec, Described } from "../lib/codec.ts";
 import { choice, listUntilEnd, record, string, varint } from "../lib/codec.ts";
 import { frame } from "../lib/net/frame.ts";
 import type { ItemId, LogIndex, Position, Term } from "../lib/units.ts";
 
-/** A duration, sent in microseconds and rounded down, so that a lease can only get shorter. */
+/** Encodes a duration in milliseconds as whole microseconds. It rounds down, so that a lease can only get shorter. */
 const milliseconds: Codec<number> = {
   write: (body, value) => body.varint(Math.max(0, Math.floor(value * 1_000))),
   read: (body) => body.varint() / 1_000,
@@ -26,7 +28,7 @@ export const leaseRequest = frame(
   record("a message", {
     /** The number of the request. The grant repeats it, so that the front-end knows when the granted request was sent. */
     request: varint(),
-    /** The session to continue, or 0 to start a new one. */
+    /** The lease session to continue, or 0 to start a new one. */
     session: varint(),
   }),
 );
@@ -38,14 +40,17 @@ export const leaseGrant = frame(
   record("a message", {
     request: varint(),
     term: varint<Term>(),
-    /** The requested session if it could continue, otherwise a new one. The leader numbers sessions from 1 on. */
+    /**
+     * The lease session: the requested one if it could continue, otherwise a new one. The leader numbers sessions from
+     * 1.
+     */
     session: varint(),
     /** The duration of the lease, counted from when the front-end *sent* the request, by the front-end's clock. */
     remainingMs: milliseconds,
     /**
-     * The position of the last command that the leader had appended when the session began, and at least that of the
-     * first command in its term. The session has no invalidations for earlier commands, so the front-end may cache
-     * only replies that are at least this new.
+     * The log position at which the lease session starts: that of the last command that the leader had appended when
+     * the session began, and at least that of the first command in its term. The session has no invalidations for
+     * earlier commands, so the front-end may cache only replies that are at least this new.
      */
     start: varint<Position>(),
   }),
@@ -85,7 +90,10 @@ const appendedEntry = record("a message", {
   scope,
 });
 
-/** Leader → front-end: the leader has appended an entry. */
+/**
+ * Leader → front-end: the leader has appended a log entry, so the front-end must invalidate the cached replies in its
+ * `scope`.
+ */
 export const invalidation = frame(25, appendedEntry);
 export type Invalidation = Described<typeof invalidation>;
 
@@ -97,13 +105,16 @@ export const acknowledgement = frame(
 export type Acknowledgement = Described<typeof acknowledgement>;
 
 export const claimLimits = {
-  /** No claim is sent for a batch of submissions that names more items than this. */
+  /**
+   * A front-end sends no claim (an acknowledgement of invalidations in advance) for submissions that name more items
+   * than this.
+   */
   itemsPerClaim: 1_024,
-  /** The leader ends the claims of a session at once if together they have more items than this. */
+  /** If the claims of one lease session together name more items than this, the leader ends them at once. */
   itemsPerSession: 8_192,
 } as const;
 
-/** The key of a claimed item; see market/items/claimed-items.ts. */
+/** Encodes an item in a claim, by its id or by a string key; see market/items/claimed-items.ts. */
 const claimKey: Codec<ItemId | string> = {
   write: (body, key) => {
     body.u8(typeof key === "string" ? 1 : 0);
@@ -114,9 +125,10 @@ const claimKey: Codec<ItemId | string> = {
 };
 
 /**
- * Front-end → leader, before submissions, from version 3 of the protocol on. The front-end promises that until the claim
- * ends, it answers new reads under the lease only with unclaimed items. So an entry that changes no other items
- * is *covered*: it needs no acknowledgement. The promise does not depend on who submitted the entry's commands.
+ * Front-end → leader: acknowledges in advance the invalidations of the listed items. It is sent before the submissions
+ * that change them, from protocol version 3 on. The front-end promises not to answer new reads of these items from its
+ * cache until the claim ends. So an entry that changes only claimed items is *covered*: the leader needs no
+ * acknowledgement for it, whoever submitted its commands.
  */
 export const claim = frame(
   80,
@@ -129,12 +141,15 @@ export const claim = frame(
 );
 export type Claim = Described<typeof claim>;
 
-/** Leader → front-end: the invalidation of an entry that the session's claims cover. It is not acknowledged. */
+/**
+ * Leader → front-end: an invalidation that needs no acknowledgement, because the front-end has claimed all of the
+ * entry's items in advance.
+ */
 export const coveredInvalidation = frame(81, appendedEntry);
 
 /**
- * Leader → front-end: the claims up to the number `through` have ended. It follows the invalidations of all entries that
- * they covered, and precedes the next grant.
+ * Leader → front-end: the front-end's claims (acknowledgements in advance) up to the number `through` have ended. This
+ * message follows the invalidations of all entries that relied on those claims, and precedes the next lease grant.
  */
 export const claimsEnd = frame(82, record("a message", { session: varint(), through: varint() }));
 export type ClaimsEnd = Described<typeof claimsEnd>;

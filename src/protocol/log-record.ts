@@ -1,4 +1,7 @@
-/** The form of all logs: one JSON object per line, with `time`, `level`, `process`, `event` and the event's own fields. */
+/**
+ * The format of all process logs: one JSON object per line, with `time`, `level`, `process`, `event` and the event's
+ * own fields.
+ */
 
 export const logLevels = ["debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof logLevels)[number];

@@ -1,6 +1,7 @@
 /**
- * The table of all metrics, with the names, types and help texts for Prometheus. Processes send only names and values
- * to the supervisor. A front-end collects them there and formats the page `/metrics` (frontend/server/metrics-page.ts).
+ * The table of all metrics, with their names, types and help texts for Prometheus. Processes send only names and values
+ * to the supervisor. A front-end fetches them from the supervisor and formats the page `/metrics`
+ * (frontend/server/metrics-page.ts).
  *
  * Names follow the conventions of Prometheus: base units, the unit as suffix, and `_total` for counters.
  */
@@ -9,7 +10,10 @@ import { featureGauges } from "../app/operation.ts";
 import type { DurationCounts } from "../lib/duration-histogram.ts";
 import type { Families, Family } from "../lib/metric.ts";
 
-/** The supervisor measures the first two metrics, and each process measures the others itself. */
+/**
+ * The metrics that every process has. The supervisor measures the first two, and each process measures the others
+ * itself.
+ */
 const processFamilies = {
   bazaar_process_up: {
     type: "gauge",
@@ -152,7 +156,7 @@ const replicaFamilies = {
   ...featureGauges,
 } as const;
 
-/** The features add further metrics to front-ends: `featureMetrics` in api/routes/index.ts. */
+/** The metrics of front-ends. Features add more, through `featureMetrics` in api/routes/index.ts. */
 const frontendFamilies = {
   bazaar_draining: { type: "gauge", help: "1 for a front-end whose host is draining." },
   bazaar_leader_known: {
@@ -250,14 +254,17 @@ export type MetricName = keyof typeof metricFamilies;
 
 type Labels = Readonly<Record<string, string>>;
 
-/** A sample of a feature's gauge carries its own description, because an older front-end may not know the metric. */
+/**
+ * Names a sample's metric. A feature's gauge also carries its type and help text (`family`), because an older front-end
+ * may not know that metric.
+ */
 type MetricIdentity =
   | { readonly name: MetricName; readonly family?: never }
   | { readonly name: string; readonly family: Family };
 
 export type Sample = MetricIdentity & {
   readonly labels?: Labels;
-  /** Counts of durations for a histogram, otherwise a number. */
+  /** For a histogram, the counts of its duration buckets; otherwise a number. */
   readonly value: number | DurationCounts;
 };
 

@@ -1,4 +1,4 @@
-/** The events that processes report to their supervisor, besides those of features. */
+/** The events that processes report to their supervisor. Features declare their own events elsewhere. */
 import { bad, type EventKind, good, notable, quiet } from "../lib/event.ts";
 
 /** A member of the Raft group. A learner receives the log, but does not vote or count in a majority yet. */
@@ -15,7 +15,10 @@ export interface StateChange {
 
 /** A range of log indexes, including both `from` and `to`. */
 type EntryRange = { from: number; to: number };
-/** `orders` is the number of all orders up to `to`. If it has not grown, the entries contained no orders. */
+/**
+ * A range of committed entries. `orders` is the market's total number of orders after entry `to`, so it stays the same
+ * if these entries had no orders.
+ */
 type Commit = EntryRange & { position: number; orders: number };
 type Lease = { holder: string; session: number };
 type Snapshot = { from: string; position: number };
@@ -49,7 +52,7 @@ const stateChanged: EventKind<StateChange> = {
   },
 };
 
-/** The numbers of orders that a front-end has answered with 503 and 504 since the last such event. */
+/** Describes how many orders a front-end has answered with 503 and with 504 since its last `orders-failed` event. */
 function failedOrdersText({ unavailable, unknown }: { unavailable: number; unknown: number }): string {
   const parts = [
     ...(unavailable === 0 ? [] : [`${count(unavailable, "order")} with 503 (not carried out)`]),
@@ -82,7 +85,7 @@ export const processEvents = {
   "suffix-truncated": notable<EntryRange>("replication", (range) => {
     return `discards ${entryRange(range)}: never committed, and different from the leader's log`;
   }),
-  /** The group's members have changed, according to this replica's log. */
+  /** The members of the Raft group have changed, according to this replica's log. */
   "members-changed": notable<{ members: readonly GroupMember[] }>("replication", ({ members }) => {
     const names = members.map(({ id, role }) => `order-${id}${role === "voter" ? "" : " (learner)"}`);
     return `the members are ${names.join(", ")}`;
@@ -116,12 +119,12 @@ export const processEvents = {
   "tail-cut": notable<{ bytes: number }>("recovery", ({ bytes }) => {
     return `removed an incomplete or damaged write of ${bytes} bytes from the end of its log`;
   }),
-  /** The replica's log or store was lost or is damaged, and its remains were quarantined. */
+  /** The replica's log or database was lost or is damaged, and any remaining files were quarantined. */
   "recovery-started": bad("recovery", recoveryText, "warn"),
   "recovery-finished": good<Recovery>("recovery", ({ what }) => `has recovered its ${storageNames[what]}`),
   /**
-   * The replica has lost its own count of incarnations. It exits, and its next start uses a higher one. In this released
-   * name, `life` means incarnation.
+   * The replica has lost its incarnation number, and its peers have seen a higher one. It exits, and restarts with a
+   * higher number still. In this event's name, which is kept for compatibility, `life` means incarnation.
    */
   "life-outlived": notable("recovery", "restarting: peers have seen a newer incarnation"),
   "snapshot-started": notable<Snapshot>("recovery", ({ from, position }) => {

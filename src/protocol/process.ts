@@ -18,7 +18,7 @@ import type { GroupMember, processEvents, StateChange } from "./process-events.t
 import type { RequestEvent } from "./request-events.ts";
 import type { Restoration } from "./restoration.ts";
 
-/** The identity of a replica whose directory is to be created. */
+/** The identity of a new replica, whose data directory is yet to be created. */
 export interface NewReplica {
   readonly cluster: string;
   readonly replica: number;
@@ -35,34 +35,39 @@ export interface OrderConfig {
   readonly orders: readonly ServiceAddress[];
   /** This replica's own directory, which the supervisor created together with the cluster. */
   readonly directory: string;
-  /** When the log is compacted, at least this much of it is kept, so that replicas can catch up after being down. */
+  /**
+   * When the log is compacted, at least this many bytes of it are kept, so that replicas can catch up after being down.
+   */
   readonly keptLogBytes: number;
   readonly segmentBytes: number;
-  /** Whether the other replicas are starting now too. */
+  /** Whether the other replicas are starting at the same time as this one. */
   readonly isCommonStart?: boolean;
-  /** Whether a failure of the replica ends the whole market. */
+  /** Whether all roles run in one process, so that a failure of this replica ends the whole market. */
   readonly isStandalone?: boolean;
   /**
-   * The address of the external engine that keeps the log (replication/external/port/engine-url.ts). Absent if the log
-   * is embedded.
+   * The URL of the external engine (etcd or PostgreSQL) that stores the replicated log; see
+   * replication/external/port/engine-url.ts. Absent if the replicas run their own Raft log.
    */
   readonly engine?: string;
   readonly archive?: ArchiveConfig;
   /** The address on which the replica also listens for processes of other hosts. */
   readonly outside?: Address;
   /**
-   * The market's definition, validated by the supervisor (market/definition/definition.ts), if one command can create all its
-   * items.
+   * The market's definition, validated by the supervisor (market/definition/definition.ts). It is sent only if one
+   * command can create all its items; larger markets use `founding`.
    */
   readonly market?: unknown;
   /**
-   * For a larger market, the file with the commands that create it (processes/replica/bootstrap-file.ts). Older supervisors always
-   * send `market`.
+   * For a market with too many items for one command, the path of the file with the commands that create it
+   * (processes/replica/bootstrap-file.ts). Older supervisors always send `market` instead.
    */
   readonly founding?: string;
-  /** The number of items that one command creates. Only tests set it, to a smaller number than the default. */
+  /** How many of a new market's items one command creates. Only tests set it, to a smaller number than the default. */
   readonly foundingItems?: number;
-  /** The limit for the work (market/values/work.ts) of one log entry. Only tests set it, to a smaller number than the default. */
+  /**
+   * The maximum estimated cost (market/values/work.ts) of applying one log entry. Only tests set it, to a smaller
+   * number than the default.
+   */
   readonly entryWork?: number;
 }
 
@@ -94,8 +99,9 @@ export interface FrontendConfig {
   readonly orders: readonly ServiceAddress[];
   readonly catalogs: readonly ServiceAddress[];
   /**
-   * The address of its HTTP server. A single front-end listens on the public port. Several front-ends have a port
-   * each, and the supervisor also passes them connections to the public port (`ToProcess`, `connection`).
+   * The address of the front-end's HTTP server. A single front-end listens on the public port. With several front-ends,
+   * each has its own port, and the supervisor also passes them connections from the public port (`ToProcess`,
+   * `connection`).
    */
   readonly listen: Address;
   /** If set, connections use TLS with the certificate from `ProcessHost`, except connections to the supervisor's `plainPort`. */
@@ -103,8 +109,8 @@ export interface FrontendConfig {
   /** How long a client's idle connection stays open. */
   readonly keepAliveMs?: number;
   /**
-   * The number of replies that the front-end caches. With 0 it has no cache, and requests a lease only once a read
-   * needs one. If unset, the cache is limited by memory.
+   * The maximum number of replies that the front-end caches. With 0 it has no cache, and requests a lease only once a
+   * read needs one. If unset, the cache is limited by its memory instead.
    */
   readonly cache?: number | undefined;
   /** The market's definition, without its items. */
@@ -113,9 +119,12 @@ export interface FrontendConfig {
   readonly dialect?: DialectName;
   /** The token that protected routes require as `Authorization: Bearer`. Without a token, those routes are open. */
   readonly token?: string;
-  /** The SHA-256 of another token that is accepted, in hexadecimal digits. */
+  /** The SHA-256, in hexadecimal digits, of an earlier token that is still accepted in addition to `token`. */
   readonly earlierTokenHash?: string;
-  /** A token that gives subcommands on this machine every permission. Each start of the supervisor draws a new one. */
+  /**
+   * A token that gives `bazaar` subcommands on this machine every permission. The supervisor generates a new one at
+   * each start.
+   */
   readonly localToken?: string;
   /** Identifies this run of the supervisor. */
   readonly run?: number;
@@ -123,15 +132,15 @@ export interface FrontendConfig {
   readonly directory?: string;
   /** Whether other machines can reach the market's address. */
   readonly isPublic?: boolean;
-  /** Whether orders of type `sell` require the token too. */
+  /** Whether orders of type `sell` require `token`, like the protected routes. */
   readonly guardsSells?: boolean;
   /** Whether the front-end passes a record of each request to `logRequest` of its `ProcessHost`. */
   readonly hasAccessLog?: boolean;
   /** Origins whose web pages may use the API. `*` allows all. */
   readonly allowedOrigins?: readonly string[];
-  /** The cluster's secret, 64 hexadecimal digits: signs the keys that front-ends return to clients. */
+  /** The cluster's secret, 64 hexadecimal digits. It signs the idempotency keys that front-ends issue to clients. */
   readonly secret: string;
-  /** The market's past restores; absent if it was never restored. */
+  /** The market's past restores from backups; absent if it was never restored. */
   readonly restorations?: readonly Restoration[];
 }
 
@@ -141,14 +150,15 @@ export type ProcessConfig = OrderConfig | CatalogConfig | FrontendConfig | Cours
 export type ReplicaState = Exclude<StateChange["state"], "pre-candidate">;
 
 /**
- * Whether an order replica should lead, in a market on several hosts. `last-resort`: only if no other does, because more
- * hosts reach another one, or its host is draining. `unfit`: never, for example because its host's clock is wrong.
+ * Whether an order replica should become the leader, in a market on several hosts. `last-resort`: only if no other
+ * replica leads, because another one is reachable from more hosts, or because this replica's host is draining. `unfit`:
+ * never, for example because its host's clock is wrong.
  */
 export type Fitness = "fit" | "last-resort" | "unfit";
 
 /** The status that a process reports. The supervisor adds what it knows itself, such as `pid` and `up`. */
 export interface ProcessStatus {
-  /** For a front-end, the kind of access that it enforces. */
+  /** For a front-end, the access mode that it enforces, such as `open` or `private`. */
   readonly access?: string;
   /** For a front-end, whether other machines can reach it although it has neither a certificate nor a trusted proxy. */
   readonly isUnencrypted?: boolean;
@@ -172,18 +182,24 @@ export interface ProcessStatus {
   readonly hashes?: readonly { readonly position: number; readonly hash: string }[];
   readonly stateHash?: string;
   readonly orders?: number;
-  /** For an order replica, the version of the rules that the market uses (market/rules.ts). */
+  /** For an order replica, the rules version that the market has adopted (market/rules.ts). */
   readonly rules?: number;
-  /** The newest version of the rules that the process knows. The default is 1. */
+  /** The newest rules version that the process supports. If absent, it is 1. */
   readonly knownRules?: number;
-  /** For an order replica, the members of the group according to its log, and whether that entry is committed. */
+  /**
+   * For an order replica, the members of the Raft group according to its log. `membersCommitted` says whether that
+   * membership entry is committed.
+   */
   readonly members?: readonly GroupMember[];
   readonly membersCommitted?: boolean;
   /** For a `recovering` replica, a text that says what it waits for. */
   readonly recovering?: string;
   /** What a recovering replica needs from its peers. */
   readonly awaits?: "log" | "state";
-  /** The end of the replica's log was damaged at the start: until it has caught up, its vote counts only if all replicas agree. */
+  /**
+   * Set if the end of the replica's log was found damaged at startup. Until the replica has caught up, its vote counts
+   * only if all replicas agree.
+   */
   readonly inDoubt?: boolean;
   /** The replica's disk has only the reserved space left: it accepts no new entries until there is more. */
   readonly diskFull?: boolean;
@@ -209,11 +225,11 @@ export interface CacheCounts {
   readonly evictions: number;
   /** Reads without a cache lookup: the cache is off, the front-end has no lease, or replies of this kind are not cached. */
   readonly bypasses: number;
-  /** Leases that expired or were lost. Each time the whole cache is cleared. */
+  /** The number of leases that expired or were lost. Each such event clears the whole cache. */
   readonly lapses: number;
 }
 
-/** A host's data directory, and the disk that it is on. */
+/** The size of a host's data directory, and the space on its disk. */
 export interface DiskUsage {
   /** The name of the host. Absent for the host that answers the status request. */
   readonly host?: string;
@@ -222,8 +238,8 @@ export interface DiskUsage {
   readonly freeBytes: number;
   readonly totalBytes: number;
   /**
-   * The time until the disk is full, at the rate of the last hours. Absent if it is not filling, or the host has run for
-   * less than an hour.
+   * The estimated time until the disk is full, at the growth rate of the last few hours. Absent if the disk is not
+   * filling up, or the host has run for less than an hour.
    */
   readonly fullInSeconds?: number;
 }
@@ -238,7 +254,7 @@ export interface ClusterStatus {
   readonly term: number;
   /** Present if all roles run in one process, by `up --standalone`. */
   readonly standalone?: true;
-  /** Links that were cut or slowed on purpose, if any. */
+  /** The network links between processes that were cut or slowed on purpose, if any. */
   readonly links?: LinkRules;
   /** Other hosts of the market that do not answer, if any. */
   readonly silentHosts?: readonly string[];
@@ -246,7 +262,10 @@ export interface ClusterStatus {
   readonly clockOffsets?: readonly { readonly host: string; readonly seconds: number }[];
   /** The external engine's error message, if the supervisor's requests to the engine keep failing. */
   readonly engineProblem?: string;
-  /** Present while the reporting host is draining. `hasSuccessor` means that a replica of another host could lead. */
+  /**
+   * Present while the reporting host is draining. `hasSuccessor` means that a replica on another host could take over
+   * as the leader.
+   */
   readonly drain?: { readonly forMs: number; readonly hasSuccessor: boolean };
   /** The disk usage of each host that reports it. Older supervisors report none. */
   readonly disks?: readonly DiskUsage[];
@@ -263,8 +282,8 @@ export interface ClusterStatus {
     /** For an order replica, its role in the group according to the leader's log, or `none` if it is not a member. */
     readonly membership?: "voter" | "learner" | "none";
     /**
-     * The process's lifecycle state; `life` is its released name. `paused`: stopped by SIGSTOP; `failed`: not restarted,
-     * because its start cannot succeed or failed several times.
+     * The process's lifecycle state; the name `life` is kept for compatibility. `paused` means stopped by SIGSTOP.
+     * `failed` means that the process is not restarted, because its start cannot succeed or has failed several times.
      */
     readonly life: "starting" | "ready" | "paused" | "down" | "failed";
     /** Why the process has failed, and what to do. */
@@ -277,7 +296,7 @@ export interface ClusterStatus {
     readonly silent?: true;
     /** For a front-end: its host is draining. */
     readonly draining?: true;
-    /** For a front-end, why its host's changed certificate files cannot be used. */
+    /** For a front-end whose host's TLS certificate files have changed, why the new files cannot be used. */
     readonly certificateProblem?: string;
     readonly restarts: number;
   } & Partial<ProcessStatus>)[];
@@ -286,7 +305,10 @@ export interface ClusterStatus {
 /** An event that a process reports, for the timeline of `watch`. */
 export type ProcessEvent = EventOf<typeof processEvents> | FeatureEvent | RequestEvent;
 
-/** The fields of a line of the access log, which docs/operations.md explains. Undefined ones are left out. */
+/**
+ * The fields of one line of the access log, which docs/operations.md explains. Undefined fields are left out of the
+ * line.
+ */
 export interface RequestRecord {
   readonly id: string;
   readonly method: string;
@@ -303,12 +325,15 @@ export interface RequestRecord {
   readonly keyId: number | undefined;
 }
 
-/** An added replica first receives the log as a learner. The leader makes it a voter when it has almost caught up. */
+/**
+ * A change to the members of the Raft group. An added replica first receives the log as a learner. The leader makes it
+ * a voter when it has almost caught up.
+ */
 export type MemberChange =
   | { readonly kind: "add"; readonly replica: ServiceAddress }
   | { readonly kind: "remove"; readonly id: number };
 
-/** Why a change cannot begin now: see replication/raft/membership-changes.ts. */
+/** Why a membership change cannot begin now; see replication/raft/membership-changes.ts. */
 export type ChangeRefusal = "not-leading" | "too-early" | "pointless" | "not-ready" | "no-majority" | "leads";
 
 /** For `check --deep`: the state hash of a replica, recomputed from the rows of its store (`Digest` in storage/store/port.ts). */
@@ -361,7 +386,10 @@ export type FromProcess =
   | { readonly kind: "failed"; readonly message: string; readonly entry?: number | undefined };
 
 export type ToProcess =
-  /** Tells a replica at which entry it has crashed repeatedly. See `ProcessHost.repeatedCrash`. */
+  /**
+   * Tells a replica that its earlier runs crashed repeatedly while applying this log entry. See
+   * `ProcessHost.repeatedCrash`.
+   */
   | { readonly kind: "repeated-crash"; readonly crash: Crash }
   /** Start work with this configuration. `hearsSignals` means that the supervisor understands `told-to-end`. */
   | { readonly kind: "start"; readonly config: ProcessConfig; readonly hearsSignals?: true }
@@ -395,14 +423,20 @@ export type ToProcess =
   | { readonly kind: "watch"; readonly on: boolean; readonly requests?: boolean }
   | { readonly kind: "stop" };
 
-/** The services that the entry point (processes/supervisor/children/process-host.ts) provides to a role, besides its configuration. */
+/**
+ * The services that a replica, catalog or front-end gets from the process that runs it
+ * (processes/supervisor/children/process-host.ts).
+ */
 export interface ProcessHost {
   emit(event: ProcessEvent): void;
   /** Adds a line to the access log, or drops it. Never blocks. */
   logRequest?(record: RequestRecord): void;
-  /** Whether someone watches. Events that occur more than once a second are emitted only then. */
+  /**
+   * Whether a watcher, such as `bazaar watch`, is connected to the supervisor. Events that occur more than once a
+   * second are emitted only then.
+   */
   readonly watched: boolean;
-  /** Whether someone watches requests (request-events.ts). */
+  /** Whether a connected watcher has asked for events about individual requests (request-events.ts). */
   readonly tracesRequests?: boolean;
   /** The whole cluster's status, from the supervisor. */
   cluster(): Promise<ClusterStatus>;
@@ -413,22 +447,30 @@ export interface ProcessHost {
   /** The current certificate of a front-end that speaks TLS. */
   readonly certificate?: Certificate | undefined;
   /**
-   * The listener is called with all order replicas whenever they have changed since the configuration. This can
-   * happen while the process is still starting, because it may be waiting for replicas that were removed.
+   * Registers a listener that gets the full list of order replicas whenever it changes from the configured one. This
+   * can happen while the process is still starting, because it may be waiting for replicas that were removed.
    */
   onReplicas?(listener: (orders: readonly ServiceAddress[]) => void): void;
-  /** The listener is called at once, and whenever the host begins or ceases to drain. */
+  /** Registers a listener that is called at once, and again whenever the host starts or stops draining. */
   onDraining?(listener: (isDraining: boolean) => void): void;
-  /** The highest position that any order replica has ever reported with `reached`, as far as the supervisor knows. */
+  /**
+   * The highest log position that any order replica has ever reported with `reached`, as far as the supervisor knows.
+   */
   readonly highestPosition?: number;
   reached?(position: number, isLogLost?: boolean): void;
-  /** Aborted when the role is to be stopped. A start that still waits for other processes then resolves at once. */
+  /**
+   * Aborted when this replica, catalog or front-end must stop. If its startup is still waiting for other processes, it
+   * then returns at once.
+   */
   readonly stopSignal?: AbortSignal;
-  /** Whether this replica should lead. The default is `fit`. */
+  /** Whether this replica should become the leader. The default is `fit`. */
   readonly fitness?: Fitness;
   /** Show this message to the operator, and exit soon. The process is not restarted. If this method is absent, use `fatal`. */
   fail?(message: string, entry?: number): void;
-  /** Earlier runs of this order replica have crashed repeatedly at this entry. It must stop before the entry, and `fail`. */
+  /**
+   * Set if earlier runs of this order replica have crashed repeatedly while applying this log entry. The replica must
+   * stop before that entry, and call `fail`.
+   */
   readonly repeatedCrash?: Crash | undefined;
   /**
    * Log the error and exit with code 1. For errors that must stop the process at once, such as a failed fsync or
@@ -440,15 +482,18 @@ export interface ProcessHost {
 /** What `startOrderReplica`, `startCatalog` and `startFrontend` resolve to once the process is ready. */
 export interface RunningProcess {
   status(): ProcessStatus;
-  /** The metrics of this role, besides those that every process has. */
+  /** The metrics that are specific to this kind of process, in addition to those that every process has. */
   metrics?(): readonly Sample[];
   /** Front-ends: serve a client's connection to the public port. */
   connection?(socket: Socket): void;
   /** Front-ends: whether the limit on connections is reached. */
   isFull?(): boolean;
-  /** Called at each `ping`, with its `hasBacklog`. */
+  /**
+   * Called at each of the supervisor's pings. `hasBacklog` says whether connections to the public port are waiting for
+   * a front-end.
+   */
   notePortBacklog?(hasBacklog: boolean): void;
-  /** Order replicas: begin a change of members. Returns the reason if it cannot begin. */
+  /** Order replicas: begin a Raft membership change. Returns the reason if it cannot begin. */
   changeMembers?(change: MemberChange): ChangeRefusal | undefined;
   /**
    * Order replicas: do not transfer leadership for `forMs`. Returns false if this replica does not lead. A missing

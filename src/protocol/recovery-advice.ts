@@ -1,10 +1,11 @@
 /**
- * Recovery instructions for when no peer can replace a database or a log. The commands are indented by four spaces, and
- * can be typed as they stand. They omit the engine's address, which may contain a password.
+ * Builds the recovery instructions that an operator sees when a replica's database or log is lost, and no peer can
+ * replace it. The commands in them are indented by four spaces, and can be run unchanged. They omit the external
+ * engine's address, which may contain a password.
  */
 import { shellWord } from "../lib/shell-word.ts";
 
-/** How a market was started, as far as the commands depend on it. */
+/** The options with which a market was started that affect its recovery commands. */
 export interface Deployment {
   /** The absolute path of the data directory. */
   readonly data: string;
@@ -16,9 +17,9 @@ export interface Deployment {
 }
 
 export interface RebuildOptions extends Deployment {
-  /** The directory of a log that was never compacted. */
+  /** The directory of a replica's log that was never compacted, and so can rebuild the whole database. */
   readonly uncompactedLog?: string | undefined;
-  /** A replica whose rows may all be intact, so that a backup of it is worth trying. */
+  /** The name of a replica whose database rows may all be intact, so that it is worth trying to back it up. */
   readonly readableReplica?: string | undefined;
 }
 
@@ -31,8 +32,8 @@ export function upCommand({ data, archive, isStandalone }: Deployment): string {
 }
 
 /**
- * The rescue backup goes into the data directory: a service may be unable to write elsewhere, and in a container
- * nothing else persists.
+ * The shell-quoted path for the backup that is made during a recovery. It is in the data directory, because a service
+ * may be unable to write elsewhere, and in a container nothing else persists.
  */
 const rescueFile = ({ data }: Deployment): string => shellWord(`${data}/rescue.backup`);
 
@@ -45,8 +46,8 @@ function offlineSteps({ data, isRunning }: Deployment, commands: readonly string
 }
 
 /**
- * Returns the instructions for recovering from a lost log. They create a new market from a replica's database, or from
- * a shell-quoted source for `restore`.
+ * Returns the instructions for recovering from a lost log. They create a new market, either from a replica's database
+ * or from `source`, a shell-quoted argument for `bazaar restore`.
  */
 export function rescueSteps(
   market: Deployment,
@@ -94,7 +95,10 @@ export function rebuildSteps(market: RebuildOptions): readonly string[] {
   ];
 }
 
-/** The backup failures that replicas cause. A full copy that fails with one of these is not the archive's fault. */
+/**
+ * The messages of backup failures that are caused by the replicas. If a full copy into the archive fails with one of
+ * these, the archive is not at fault.
+ */
 export const sourceFailures = {
   damaged: "A replica's database is damaged: its rows do not match the state's hash",
   unavailable: "No order replica could be copied",

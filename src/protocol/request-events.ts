@@ -7,7 +7,7 @@
 import { type EventKind, type EventOf, good, notable, quiet } from "../lib/event.ts";
 import { count } from "./process-events.ts";
 
-/** What a watcher receives. `requests` includes `events`. */
+/** What a client of `bazaar watch` receives. The level `requests` includes everything in `events`. */
 export type WatchLevel = "off" | "events" | "requests";
 
 export function highestLevel(levels: readonly WatchLevel[]): WatchLevel {
@@ -38,7 +38,7 @@ export interface ItemUnits {
   readonly quantity: number;
 }
 
-/** What a read of items has found. */
+/** A summary of what an item read found: one item with its stock, or the size of a list. */
 export type ReadSummary = ItemUnits | { readonly listed: number; readonly topic?: string | undefined };
 
 function summaryText(found: ReadSummary): string {
@@ -54,7 +54,7 @@ interface ItemsRead {
   readonly cache: "hit" | "miss" | "bypass";
   /** The result of the read. Absent if the item does not exist. */
   readonly found?: ReadSummary | undefined;
-  /** The process that answered the read. Absent if the leader pushed the item. */
+  /** The process that answered the read. Absent if the leader pushed the item's new value into the cache. */
   readonly from?: string | undefined;
 }
 
@@ -67,7 +67,7 @@ function itemsReadText({ cache, found, from = "the leader" }: ItemsRead): string
 }
 
 interface EntryAppended {
-  /** `buy` or `sell` for an order, and otherwise the kind of the command. */
+  /** `buy` or `sell` if the command is an order, and otherwise the command's kind. */
   readonly action: string;
   /** The command's order lines. A line has no name if its item does not exist. */
   readonly lines: Excerpt<{ readonly name?: string | undefined; readonly quantity: number }>;
@@ -88,7 +88,7 @@ function appendedText({ action, lines, entry, commands }: EntryAppended): string
 
 interface EntryApplied {
   readonly entry: number;
-  /** The kind of the reply. */
+  /** The kind of the market's reply to the command, such as `placed` or `replayed`. */
   readonly outcome: string;
   readonly reason?: string | undefined;
   readonly order?: number | undefined;
@@ -102,16 +102,16 @@ function appliedText({ entry, outcome, reason, order }: EntryApplied): string {
 }
 
 interface RequestAnswered {
-  /** The method, with the pattern of the route if there is one. */
+  /** The request's HTTP method, followed by its route's path pattern if a route matched. */
   readonly route: string;
   readonly status: number;
   readonly reason?: string | undefined;
 }
 
-/** Identifies a traced request in all processes. */
+/** Builds the id that identifies a traced request across all processes. */
 export const traceId = (frontend: string, number: number): string => `${frontend}#${number}`;
 
-/** `request` is a `traceId`. */
+/** The fields of an event that reports one step of a traced request. `request` is the request's `traceId`. */
 type Step<Fields = unknown> = Fields & { readonly request: string };
 
 const answered: EventKind<Step<RequestAnswered>> = {
@@ -120,7 +120,7 @@ const answered: EventKind<Step<RequestAnswered>> = {
   text: ({ status, reason }) => `answers ${status}${reason === undefined ? "" : ` (${reason})`}`,
 };
 
-/** The steps of one request. */
+/** The events that report the steps of one traced request. */
 const steps = {
   "request-received": quiet<Step>(requestTopic, "receives the request"),
   "items-read": notable<Step<ItemsRead>>(requestTopic, itemsReadText),
@@ -141,7 +141,7 @@ const steps = {
     return `${isRepeated ? "resends" : "sends"} the request to the leader, ${to}${isRepeated ? ", with the same id" : ""}`;
   }),
   "entry-appended": quiet<Step<EntryAppended>>(requestTopic, appendedText),
-  /** The leader reports this event for itself and for each `follower`. */
+  /** Reports that an entry is on a replica's disk. The leader emits this for itself, and for each `follower`. */
   "entry-stored": quiet<Step<{ entry: number; follower?: string | undefined }>>(
     requestTopic,
     ({ entry, follower }) => {
@@ -154,7 +154,7 @@ const steps = {
   "request-answered": answered,
 };
 
-/** What the entry that ends at `position` has done to a front-end's cache. */
+/** The cached replies of a front-end that were affected by the log entry that ends at `position`. */
 type CacheChange = { position: number; replies: Excerpt<ReadSummary> };
 
 export const requestEvents = {

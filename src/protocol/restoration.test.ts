@@ -6,7 +6,7 @@ const first = { backupPosition: 500, backupOrders: 100, resumedAfter: 1_000_000 
 const second = { backupPosition: 1_000_300, backupOrders: 250, resumedAfter: 2_000_000 };
 const restorations = [first, second];
 
-test("only positions between a backup and the restored market are lost", () => {
+test("after a restore, only the log positions between the backup's end and the restored market's start count as lost", () => {
   const lost = [501, 7_000, 1_000_000, 1_000_301, 2_000_000];
   const kept = [0, 500, 1_000_001, 1_000_300, 2_000_001, 9_000_000];
   assert.deepEqual(
@@ -19,7 +19,7 @@ test("only positions between a backup and the restored market are lost", () => {
   );
 });
 
-test("an order number is attributed to the last restoration that reassigned it", () => {
+test("restorationOfOrder returns the latest restore after which an order number was assigned again", () => {
   const since = [0, 99, 100, 249, 250, 9_999].map((order) => restorationOfOrder(restorations, order));
   assert.deepEqual(since, [undefined, undefined, first, first, second, second]);
 });

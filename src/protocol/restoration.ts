@@ -1,11 +1,11 @@
 /**
- * What a restored market remembers of the market that was backed up. The original market continued after the backup, and its
- * clients may still have positions, order numbers and keys from the lost time. The restored market reuses the lost
- * order numbers that no archive knows. Its positions start far above any that the earlier market can
- * have reached.
+ * The record of one restore from a backup, which the restored market keeps. The original market continued after the
+ * backup, so its clients may still have log positions, order numbers and idempotency keys from the lost period. The
+ * restored market reuses the lost order numbers that appear in no archive. Its log positions start far above any that
+ * the original market can have reached.
  */
 export interface Restoration {
-  /** The last position in the backup, and one more than the number of its last order. */
+  /** The last log position in the backup. `backupOrders` is one more than the number of the backup's last order. */
   readonly backupPosition: number;
   readonly backupOrders: number;
   /**
@@ -13,34 +13,42 @@ export interface Restoration {
    * are skipped.
    */
   readonly nextOrder?: number;
-  /** The position after which the restored market continues. */
+  /** The log position after which the restored market continues. */
   readonly resumedAfter: number;
   /**
-   * For archived markets, by cluster id: the log index up to which the restore has included their history, or dropped it
-   * on request. The highest index among a market's restorations counts. Versions before 0.5 did not write this field.
+   * For each archived market, keyed by cluster id, the log index up to which this restore has included that market's
+   * history, or dropped it at the operator's request. If several restores name a market, the highest index counts.
+   * Versions before 0.5 did not write this field.
    */
   readonly accepted?: Readonly<Record<string, number>>;
-  /** The branches of history whose order changes the restore has carried over, or undone on request. */
+  /**
+   * The ranges of log positions whose order changes this restore has carried over, or undone at the operator's request.
+   */
   readonly carriedThrough?: Branches;
 }
 
-/** Ranges of positions. Each key is 0 or a restoration's `resumedAfter`, and its value is the range's last position. */
+/**
+ * Ranges of log positions, one for each branch of a market's history. The key is where the branch begins (0, or a
+ * restore's `resumedAfter`), and the value is the range's last position.
+ */
 export type Branches = Readonly<Record<string, number>>;
 
-/** Whether this position was lost: it was assigned after a backup that the market was restored from. */
+/**
+ * Whether this log position was lost, because it was assigned after a backup that the market was later restored from.
+ */
 export function isLostPosition(restorations: readonly Restoration[], position: number): boolean {
   return restorations.some(
     ({ backupPosition, resumedAfter }) => position > backupPosition && position <= resumedAfter,
   );
 }
 
-/** Whether a lost order may have had this number, and a new one may get it. */
+/** Whether an order that was lost in a restore may have had this number, so that a new order may get it again. */
 export function orderNumberMayBeReused(restorations: readonly Restoration[], order: number): boolean {
   const restoration = restorationOfOrder(restorations, order);
   return restoration !== undefined && order >= (restoration.nextOrder ?? 0);
 }
 
-/** The last restoration after which this order number was reassigned, if any. */
+/** Returns the latest restore whose backup did not yet contain this order number, if any. */
 export function restorationOfOrder(
   restorations: readonly Restoration[],
   order: number,

@@ -53,20 +53,18 @@ const submissionOutcome: Codec<SubmissionOutcome> = {
   },
 };
 
-/** Replica or catalog → front-end. */
+/** Replica or catalog → front-end: the reply to a read request. */
 export type ReadReply =
   | {
       readonly kind: "rows";
       readonly correlationId: number;
       readonly position: Position;
-      /**
-       * More rows match, within the limit of the request, than fit into one reply. This reply then has at least one
-       * row.
-       */
+      /** Set if more of the requested rows exist than fit into one reply. The reply then has at least one row. */
       readonly more: boolean;
       /**
-       * Orders below this number were not searched yet. There may be more matches, even if this reply has none.
-       * Absent for front-ends that do not understand it; they continue below the last order if `more` is set.
+       * Where an interrupted search continues: orders below this number were not searched yet, so there may be more
+       * matches even if this reply has none. It is not sent to older front-ends, which continue below the last order if
+       * `more` is set.
        */
       readonly next?: number;
       /** The number of rows, then the rows in the market's encoding. */
@@ -74,7 +72,7 @@ export type ReadReply =
     }
   | { readonly kind: "failed"; readonly correlationId: number; readonly code: FailureCode };
 
-/** A value of the field `more` on the wire: the field `next` follows. */
+/** The wire value of the field `more` which says that a `next` field follows. The other values are 0 and 1. */
 const moreWithNext = 2;
 
 const readReply: Codec<ReadReply> = {
@@ -101,10 +99,13 @@ const readReply: Codec<ReadReply> = {
   },
 };
 
-/** The version of the rules that the market uses. Features of later versions must not be sent to it. */
+/**
+ * Tells a front-end which rules version the market has adopted. The front-end must not send commands or queries of
+ * later versions.
+ */
 const rulesNotice = record("a message", {
   version: varint(),
-  /** Whether the market may still have answers to client keys in the older format. */
+  /** Whether the market may still have stored replies for idempotency keys in the format of rules version 1. */
   earlierKeys: boolean,
 });
 export type RulesNotice = Described<typeof rulesNotice>;
@@ -112,10 +113,12 @@ export type RulesNotice = Described<typeof rulesNotice>;
 const gateNotice = record("a message", { changed: varint(), level: varint(), rules: varint() });
 export type GateNotice = Described<typeof gateNotice>;
 
-/** The gate of a market whose access settings were never changed. */
+/** The access notice of a market whose access settings were never changed, and which is therefore open. */
 export const openGate: GateNotice = { changed: 0, level: 0, rules: 1 };
 
-/** Returns the newer of two notices. A replica that lags may send an outdated one. */
+/**
+ * Returns the newer of two notices about the market's access settings. A replica that lags may send an outdated one.
+ */
 export const newerGate = (known: GateNotice, received = openGate): GateNotice =>
   received.changed > known.changed ? received : known;
 
@@ -141,39 +144,45 @@ export const protocolSince = {
 
 export const latestProtocol = protocolSince.awaited;
 
-/** Replica → front-end: sent after connecting and at every change. */
+/** Replica → front-end: says who the leader is. It is sent after connecting, and whenever one of its fields changes. */
 const leadership = record("a message", {
   term: varint<Term>(),
   leader: knownLeader,
   /** Whether the sender itself is the leader and accepts submissions. */
   leading: boolean,
-  /** The rules that the market uses. Older programs omit this field, and know only version 1. */
+  /** The rules version that the market has adopted. Older programs omit this field, and support only version 1. */
   rules: optionalAtEnd(rulesNotice),
   /** The newest version of this protocol that the sender understands, by default 1. Sent only with `rules`. */
   protocol: optionalAtEnd(varint()),
   /** Set if a feature has background work for front-ends. Sent only with `protocol`. */
   hasWork: optionalAtEnd(boolean),
-  /** Set if the leader commits nothing at present, for example because disks are full. Sent only with `hasWork`. */
+  /** Set if the leader cannot commit at present, for example because disks are full. Sent only with `hasWork`. */
   stalled: optionalAtEnd(boolean),
   /** The market's access settings (`GateRules` in market/core/feature.ts). Sent only with `stalled`, and also to catalogs. */
   gate: optionalAtEnd(gateNotice),
   /**
-   * Set if order lines can have several parts, so that the line count is a poor estimate of an order's work. Sent only
-   * with `gate`.
+   * Set if the market has bundles or locations. An order line can then draw on several stocks, so the number of lines
+   * is a poor estimate of an order's cost. Sent only with `gate`.
    */
   hasParts: optionalAtEnd(boolean),
-  /** Set if `hasWork` is set and nothing has changed for some seconds. Sent only with `hasParts`. */
+  /**
+   * Set if front-ends have background work (`hasWork`), but the market has not changed for some seconds. Sent only with
+   * `hasParts`.
+   */
   isIdle: optionalAtEnd(boolean),
 });
 export type LeadershipNotice = Described<typeof leadership>;
 
-/** The newest version of the market's rules that the sender knows. Older programs send nothing, and know the first. */
+/** Encodes the newest rules version that the sender supports. Older programs send nothing, which means version 1. */
 const knownRules: Codec<number> = {
   write: (body, version) => body.varint(version),
   read: (body) => (body.remaining === 0 ? 1 : body.varint()),
 };
 
-/** What follows the known fields of leadership and rules is ignored, so that later versions can add fields. */
+/**
+ * All frames between front-ends, replicas and catalogs. In `leadership` and `knownRules`, bytes after the known fields
+ * are ignored, so that later versions can add fields.
+ */
 export const serviceFrames = {
   submissions: frame(16, listUntilEnd(submission)),
   leadership: { kind: 18, ...leadership },
@@ -193,10 +202,16 @@ export const serviceFrames = {
   awaited,
   feedItems,
   change,
-  /** Front-end → replica, only if the replica has sent a version of the rules itself. */
+  /**
+   * Front-end → replica: the newest rules version that the front-end supports. Sent only if the replica has itself
+   * reported a rules version.
+   */
   knownRules: { kind: 30, ...knownRules },
-  /** Front-end → replica: wake up, because requests are waiting and the leader is silent. */
+  /** Front-end → replica: wakes an idle replica, because requests are waiting and the leader is silent. */
   wake: frame(90, record("a message", {})),
-  /** Front-end → leader: trace this submission, which follows in the next frame. `request` is its trace number in that front-end. */
+  /**
+   * Front-end → leader: asks the leader to trace the submission with this `correlationId`, which follows in the next
+   * frame. `request` is its trace number in that front-end.
+   */
   traced: frame(91, record("a message", { correlationId: varint(), request: varint() })),
 } as const;

@@ -35,7 +35,7 @@ const supervisorEvents = {
   "process-exited": exited,
   "process-paused": notable("processes", "was paused (SIGSTOP)"),
   "process-resumed": notable("processes", "was resumed (SIGCONT)"),
-  /** The process is not restarted until the subcommand `start`. */
+  /** The process has failed, and is not restarted until the operator runs `bazaar start`. */
   "process-failed": bad<{ message: string }>("processes", ({ message }) => `FAILED: ${message}`, "error"),
   "link-cut": notable<{ peer: string; oneWay: boolean }>("links", ({ peer, oneWay }) => {
     return oneWay ? `can no longer send to ${peer}` : `is cut off from ${peer}`;
@@ -54,7 +54,9 @@ const eventKinds = new Map<string, EventKind<object>>([
   ...featureEvents.map((kind) => [kind.name, kind] as const),
 ]);
 
-/** Looks up how an event is shown. Returns `undefined` for an event of a newer version. */
+/**
+ * Looks up how an event is displayed. Returns `undefined` for an unknown kind of event, which a newer version may send.
+ */
 export const describeEvent = ({ kind }: { readonly kind: string }): EventKind<object> | undefined =>
   eventKinds.get(kind);
 
@@ -72,14 +74,17 @@ export const topics: readonly string[] = [
 
 /** An event with its monotonic time, before the supervisor converts that to Unix time. */
 export interface ObservedEvent {
-  /** The time by the clock in event-clock.ts. */
+  /** The time of the event, by the monotonic clock in event-clock.ts. */
   readonly monotonicMs: number;
   readonly process: string;
   readonly event: SupervisorEvent | ProcessEvent;
 }
 
 export interface TimelineEvent {
-  /** Unix milliseconds with microseconds as the fraction. Sorts the events of all processes. */
+  /**
+   * The time of the event in Unix milliseconds, with microseconds as the fraction. The events of all processes can be
+   * sorted by it.
+   */
   readonly at: number;
   /** The process's name, such as `order-3`. */
   readonly process: string;

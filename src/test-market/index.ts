@@ -5,14 +5,17 @@ import { BazaarClient } from "../client/client.ts";
 import type { NewItem, NewItemWithoutQuantity } from "../client/types.ts";
 import { MarketProcess } from "./market-process.ts";
 
-/** No timer of a market runs longer than this. There is a limit because every skipped second is a command in the log. */
+/**
+ * The most days that `advanceTime` may skip. No timer of a market runs longer, and a limit is needed because every
+ * skipped second becomes a command in the log.
+ */
 const advanceDaysMax = 40;
 const dayMs = 86_400_000;
 
 export interface TestMarketOptions {
-  /** The items, as in a market file. They replace those of `market`. */
+  /** The market's items, as in a market definition file. They replace any items in `market`. */
   readonly items?: readonly (NewItem | NewItemWithoutQuantity)[];
-  /** The fields of a market file. By default its `name` is `test` and its `resource` is `items`. */
+  /** The fields of a market definition file. By default `name` is `test` and `resource` is `items`. */
   readonly market?: object;
   /** Further flags of `bazaar up`, such as `["--access", "shop"]`. */
   readonly flags?: readonly string[];
@@ -20,13 +23,13 @@ export interface TestMarketOptions {
 
 export interface TestMarket extends AsyncDisposable {
   readonly url: string;
-  /** The secret of a key with the scope `admin`. */
+  /** The secret of an API key with the scope `admin`. */
   readonly adminKey: string;
   /** A client that uses `adminKey`. `stop` closes it. */
   readonly client: BazaarClient;
   /**
-   * Moves the market's clock forward by `ms`, rounded up to seconds, and one more second. Resolves when the holds that were due
-   * in that time have expired. Rejects with a `RangeError` unless `ms` is between 0 and 40 days.
+   * Moves the market's clock forward by `ms`, rounded up to whole seconds, plus one more second. Resolves when the
+   * holds that were due in that time have expired. Rejects with a `RangeError` unless `ms` is between 0 and 40 days.
    */
   advanceTime(ms: number): Promise<void>;
   /** Stops the market and deletes its data. It may be called repeatedly. Rejects with the market's errors if it has crashed. */

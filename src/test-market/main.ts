@@ -1,16 +1,21 @@
 /**
- * The process of a test market. It runs the command `bazaar` with a test clock, and removes its temporary directory.
+ * The entry point of a test market's process. It runs the `bazaar` command with a test clock, and removes its temporary
+ * directory at exit.
  *
- * Each line of standard input is a number of seconds to skip, and is answered by the record `advanced`. The end of the input
- * stops the market, so it never outlives its test. Unlike an IPC channel, the standard streams survive the launcher's handover
- * from an older Node, under which this file must therefore run too.
+ * Each line of standard input is a number of seconds to skip, and is answered by an `advanced` record on standard
+ * output. The end of the input stops the market, so it never outlives its test. The standard streams are used instead
+ * of an IPC channel because they survive when the launcher hands over from an older Node to a newer one. This file must
+ * therefore run under the older Node too.
  */
 import { rmSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { installTestClock, type SkipTicks, type TestClock } from "../lib/market-clock.ts";
 import { programFolder } from "../lib/module-url.ts";
 
-/** Each step waits for the disk, so a long time is skipped in larger steps. */
+/**
+ * The clock is advanced in about this many steps. Each step waits for the disk, so a longer time is skipped in larger
+ * steps.
+ */
 const stepsPerAdvance = 100;
 const ticksPerStepMax = 1_000;
 

@@ -1,4 +1,7 @@
-/** The test's side of the process in main.ts. It sets no timers, because the test may have replaced them. */
+/**
+ * Starts and controls a test market's process (main.ts) from within the test. It sets no timers, because the test may
+ * have mocked them.
+ */
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,7 +10,10 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { moduleUrl } from "../lib/module-url.ts";
 
-/** The settings of the shop's real market, such as its archive, and the test runner's hooks must not reach a test market. */
+/**
+ * Matches the environment variables that a test market must not inherit: the settings of the shop's real market, such
+ * as its archive, and the test runner's hooks.
+ */
 const withheldVariables = /^(BAZAAR_|NODE_OPTIONS$|NODE_TEST_CONTEXT$)/;
 const errorCharactersMax = 8_000;
 
@@ -26,10 +32,10 @@ function parseRecord(line: string): OutputRecord {
 }
 
 export class MarketProcess {
-  /** Resolves when the market takes orders. */
+  /** Resolves to the market's URL once the market takes orders. */
   readonly url: Promise<string>;
   readonly #child: ChildProcessWithoutNullStreams;
-  /** Resolves to the exit code or the signal. */
+  /** Resolves to the exit code or the signal when the market's process has ended. */
   readonly #ended: Promise<number | string | null>;
   readonly #waiting: ((record: OutputRecord) => void)[] = [];
   #errors = "";
@@ -52,7 +58,7 @@ export class MarketProcess {
     });
     this.#child = child;
     child.on("error", ({ message }) => this.#keepError(message));
-    // A write fails only after the end of the process, which `#nextAnswer` reports.
+    // Ignore write errors: a write fails only after the process has ended, which `#nextAnswer` reports.
     child.stdin.on("error", () => {});
     createInterface({ input: child.stderr }).on("line", (line) => this.#keepError(line));
     createInterface({ input: child.stdout }).on("line", (line) => {
@@ -76,7 +82,7 @@ export class MarketProcess {
   async close(): Promise<void> {
     this.#child.stdin.end();
     const status = await this.#ended;
-    // Report the crash here, because the test has seen only timeouts.
+    // Report a crash of the market here, because so far the test has seen only timeouts.
     if (status !== 0) throw this.#exitError(status);
   }
 

@@ -1,6 +1,6 @@
 /**
- * The dialect of "Asterix and Double Trouble", a stock bazaar. It has the same fields as the API, except for an order's
- * number.
+ * The requests and replies of "Asterix and Double Trouble", a published stock bazaar. Its JSON fields are the same as
+ * those of Bazaar's own API, except for an order's number.
  */
 import {
   type Dialect,

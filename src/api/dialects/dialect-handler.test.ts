@@ -1,4 +1,7 @@
-/** How a front-end with a dialect distinguishes its requests from the API's, and executes them. */
+/**
+ * Tests how a front-end that imitates a published system (a dialect) tells that system's requests from those of
+ * Bazaar's own API, and executes them.
+ */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { present } from "../../lib/assert.ts";
@@ -27,15 +30,15 @@ function send(world: World, path: string, body: string, type?: string): Promise<
   return ask(world, path, { method: "POST", body: Buffer.from(body), headers });
 }
 
-describe("a front-end that speaks flask", () => {
+describe("a front-end that imitates the Flask stock bazaar", () => {
   const world = shareWorld({ dialect: "flask", token: "sesame" });
 
-  test("answers in the dialect where dialect and API share a path, but never under /api", async () => {
+  test("GET /leader is answered in the dialect's format, while GET /api/leader is answered in the API's format", async () => {
     const { port } = (await world.get("/api/leader")).body.data as unknown as { readonly port: number };
     assert.deepEqual(JSON.parse((await ask(world, "/leader")).text), { leader: port });
   });
 
-  test("leaves all other requests to the API, including those without the dialect's parameter", async () => {
+  test("requests that match no route of the dialect, or lack the route's query parameter, are answered by the API", async () => {
     assert.equal((await world.get("/stocks/FishCo")).body.data.name, "FishCo");
     assert.equal((await world.get("/stocks?limit=3")).body.list.length, 3);
     assert.equal((await world.get("/orders")).status, 401);
@@ -53,7 +56,7 @@ describe("a front-end that speaks flask", () => {
     assert.equal((await send(world, "/api/orders", order)).status, 415);
   });
 
-  test("refuses a body that is not a JSON object, and a malformed argument, and says why", async () => {
+  test("a body that is not a JSON object, or an order without a stock name, gets a 400 that says why", async () => {
     for (const body of ["[]", "null", "7", "{", ""]) {
       const { status, text } = await send(world, "/orders", body);
       assert.equal(status, 400);
@@ -64,7 +67,7 @@ describe("a front-end that speaks flask", () => {
     assert.match(nameless.text, /^{"order_no":-1,"message":"name/);
   });
 
-  test("shows clients without the token the original spelling of an order's type, but no other reference", async () => {
+  test("an order lookup without a token shows the trade type as the client spelled it, but hides the order's reference", async () => {
     const first = world.market.orders.length;
     await send(world, "/orders", `{"stock_name":"FishCo","trade_type":"Buy","quantity":2}`);
     const order = { name: "FishCo", quantity: 1, reference: "for Obelix", customer: "Getafix" };
@@ -84,10 +87,10 @@ describe("a front-end that speaks flask", () => {
   });
 });
 
-describe("a front-end that speaks pygmy", () => {
+describe("a front-end that imitates the book store Pygmy", () => {
   const world = shareWorld({ dialect: "pygmy" });
 
-  test("places an order for GET /buy, but not for requests that only look like it", async () => {
+  test("GET /buy places an order, while HEAD, POST or OPTIONS /buy and GET /api/buy get a 404", async () => {
     const { length } = world.market.orders;
     for (const method of ["HEAD", "POST", "OPTIONS"])
       assert.equal((await ask(world, "/buy?item=1", { method })).status, 404);
@@ -98,7 +101,7 @@ describe("a front-end that speaks pygmy", () => {
     assert.equal(world.market.orders.length, length + 2);
   });
 
-  test("ignores requests that are pipelined after a connection's final request", async () => {
+  test("requests that are pipelined behind a request that closes the connection are not executed", async () => {
     const { length } = world.market.orders;
     const buy = "GET /buy?item=1 HTTP/1.1\r\nHost: a\r\n\r\n";
     const order =
@@ -107,14 +110,14 @@ describe("a front-end that speaks pygmy", () => {
     assert.equal(world.market.orders.length, length + 1);
   });
 
-  test("sells a book under the title shown by a lookup, even if the item's title field differs", async () => {
+  test("GET /buy reports the same book title as GET /lookup, even if the item's title field differs from its name", async () => {
     const item = { name: "Dune", title: "Dune, the first book", priceMinor: 100, quantity: 1 };
     const { id } = (await world.post("/api/stocks", item)).body.data as unknown as { readonly id: number };
     const { books } = JSON.parse((await ask(world, `/lookup?item=${id}`)).text);
     assert.equal((await ask(world, `/buy?item=${id}`)).text, `Bought ${books[0].title}`);
   });
 
-  test("issues an idempotency key for an order, and replays the answer for that key", async () => {
+  test("GET /buy returns an idempotency key, and repeating the request with that key replays the reply without a second order", async () => {
     const { length } = world.market.orders;
     const first = await ask(world, "/buy?item=2");
     const key = present(first.headers.get("idempotency-key"), "the reply's key");
@@ -123,7 +126,7 @@ describe("a front-end that speaks pygmy", () => {
     assert.equal(world.market.orders.length, length + 1);
   });
 
-  test("refuses numbers that the API would refuse, and says which", async () => {
+  test("POST /update refuses an invalid cost or delta with a 400 that names the invalid field", async () => {
     for (const [body, field] of [
       [`{"cost":1.234}`, "priceMinor"],
       [`{"cost":-1}`, "priceMinor"],
@@ -137,7 +140,7 @@ describe("a front-end that speaks pygmy", () => {
     assert.equal((await send(world, "/update?item=1", "{}")).text, (await ask(world, "/lookup?item=1")).text);
   });
 
-  test("refuses unknown items as the API does, and accepts only one spelling of an id", async () => {
+  test("GET /buy answers 404 for an unknown item id, and for an id with a leading zero", async () => {
     const { length } = world.market.orders;
     for (const item of ["99", "01", "0"]) {
       const { status, text } = await ask(world, `/buy?item=${item}`);
@@ -153,7 +156,7 @@ describe("a front-end that speaks pygmy", () => {
   });
 });
 
-describe("a front-end that speaks asterix", () => {
+describe("a front-end that imitates Asterix and Double Trouble", () => {
   const world = shareWorld({
     dialect: "asterix",
     catalogs: 1,
@@ -163,7 +166,7 @@ describe("a front-end that speaks asterix", () => {
     },
   });
 
-  test("returns names as the client wrote them, except for items requested by id", async () => {
+  test("replies spell an item's name as the client did, or as stored if the item was requested by id", async () => {
     assert.equal((await world.get("/stocks/fishCO")).body.data.name, "fishCO");
     assert.equal((await world.get("/stocks/1")).body.data.name, "FishCo");
     assert.equal((await world.post("/orders", { name: "FISHCO", quantity: 1 })).body.data.name, "FISHCO");
@@ -173,7 +176,7 @@ describe("a front-end that speaks asterix", () => {
     assert.deepEqual([data.reference, ...names], ["r1", "boarco", "FishCo"]);
   });
 
-  test("reads items as the API does, including query parameters, and refuses malformed paths", async () => {
+  test("GET /stocks/:name accepts and refuses the same query parameters as the API, and a malformed %-escape gets a 400", async () => {
     assert.notEqual((await world.get("/stocks/FishCo?consistency=stale")).headers.get("age"), null);
     assert.equal((await world.get("/stocks/FishCo?fresh=1")).status, 400);
     const { status, text } = await ask(world, "/cache_invalid/%ZZ");
@@ -181,7 +184,7 @@ describe("a front-end that speaks asterix", () => {
     assert.match(text, /malformed %-escape/);
   });
 
-  test("rereads an item exactly once after a client evicts it from the cache", async () => {
+  test("after GET /cache_invalid evicts an item, the next read of that item misses the cache and the one after it hits", async () => {
     const cacheOf = async (name: string) => (await world.get(`/stocks/${name}`)).headers.get("x-cache");
     let tries = 0;
     while ((await cacheOf("FishCo")) !== "hit") assert.ok(++tries < 2_000, "it is never kept");
@@ -193,7 +196,7 @@ describe("a front-end that speaks asterix", () => {
   });
 });
 
-test("an order with an unknown outcome has headers that say so and how to retry", async (t) => {
+test("an order with an unknown outcome gets a 500 whose headers give the reason and an idempotency key for a safe retry", async (t) => {
   const world = await worldFor(t, { dialect: "toystore" });
   const replica = present(world.replicas[0], "the leader");
   replica.spoils = ({ kind }) => kind === "place";
@@ -212,7 +215,7 @@ test("an order with an unknown outcome has headers that say so and how to retry"
   assert.equal(world.market.orders.length, 1);
 });
 
-test("a dialect keeps or closes connections like its original server, while the API keeps them open", async (t) => {
+test("each dialect keeps or closes the connection after a reply as its original server did, while /api requests keep it open", async (t) => {
   for (const [dialect, path, replies] of [
     ["asterix", "/orders/0", 2],
     ["toystore", "/orders/0", 1],

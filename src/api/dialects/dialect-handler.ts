@@ -1,6 +1,7 @@
 /**
- * Finds the requests that belong to a dialect, and executes them as calls of the API, through the API's own
- * routes, with a translator between the API and the client. Requests under `/api` never belong to a dialect.
+ * Recognizes the requests of a dialect (the HTTP interface of one of the published course systems). Each one is
+ * executed by a route of Bazaar's own API, and a translator converts the request and the reply. Requests under `/api`
+ * never belong to a dialect.
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -29,7 +30,7 @@ interface DialectHost extends HttpServices {
   readonly resource: string;
   readonly gate: Gate;
   readonly renderer: Renderer;
-  /** `forget` drops a cached reply, and returns whether there was one. */
+  /** `forget` drops a reply from the front-end's cache, and returns whether that reply was cached. */
   readonly leased: { readonly cache: { forget(cacheable: CacheableRead): boolean } };
 }
 
@@ -43,7 +44,10 @@ interface DialectRoute {
   readonly answer: Answer;
 }
 
-/** Stands for the argument in the key of a path that has one. No path contains a space. */
+/**
+ * Replaces a path parameter such as `:name` in the keys of the route index. It starts with a space, so it cannot match
+ * a real path.
+ */
 const argumentPlaceholder = " word";
 
 /** Groups the dialect's answers by method and path. */
@@ -57,7 +61,7 @@ export function indexDialectRoutes({ answers }: Dialect): ReadonlyMap<string, re
   return claims;
 }
 
-/** The API's method for each call, and the beginning of its URL. */
+/** Maps each API call that dialects use to its HTTP method and URL prefix. */
 export function indexApiCalls(
   resource: string,
 ): Readonly<Record<ApiCall, readonly [method: string, url: string]>> {
@@ -74,12 +78,12 @@ export function indexApiCalls(
 type DialectRoutes = ReturnType<typeof indexDialectRoutes>;
 
 interface MatchedRoute extends Pick<DialectRoute, "request" | "answer"> {
-  /** The argument of the request, or what is wrong with it. */
+  /** The value of the route's path or query parameter, or the error to send if that value is malformed. */
   readonly argument: string | Problem;
   readonly query: string;
 }
 
-/** The dialect's answer to this request, if it has one. */
+/** Finds the dialect's route for this method and URL. Returns undefined if the dialect has none. */
 export function findDialectRoute(
   claims: DialectRoutes,
   method: string | undefined,
@@ -99,7 +103,10 @@ export function findDialectRoute(
   return inPath && { request: inPath.request, answer: inPath.answer, argument: readSegment(segment), query };
 }
 
-/** Returns a function that tells whether the dialect answers a request differently from the API and its cache. */
+/**
+ * Returns a function that tells whether a request needs the dialect's translation, and so cannot be answered with a
+ * cached API reply.
+ */
 export function createTranslationCheck(dialect: Dialect): (method: string, url: string) => boolean {
   const claims = indexDialectRoutes(dialect);
   return (method, url) =>
@@ -108,8 +115,8 @@ export function createTranslationCheck(dialect: Dialect): (method: string, url: 
 }
 
 /**
- * Returns a function that answers a request if it belongs to the dialect. Otherwise it does nothing and
- * returns false.
+ * Returns a request handler for the dialect. The handler answers a request that belongs to the dialect and returns
+ * true. For any other request it does nothing and returns false.
  */
 export function createDialectHandler(
   host: DialectHost,

@@ -1,7 +1,7 @@
 /**
- * The building blocks of dialects. A dialect is a table that maps the requests of a published system's clients to calls
- * of the API, and the API's replies to that system's. It decides nothing: its requests have the same ids, outbox, cache
- * and errors as any others, because they are calls of the API.
+ * The building blocks of dialects. A dialect imitates the HTTP interface of one published course system: it maps that
+ * system's requests to calls of Bazaar's API, and the API's replies to that system's format. It has no business logic.
+ * Its requests are API calls, so they use the same ids, outbox, cache and errors as any other request.
  */
 
 import type { Refusal as MarketRefusal } from "../../app/schema.ts";
@@ -13,16 +13,16 @@ import type { Fields } from "../http/schemas/reader.ts";
 import { allDigits } from "../http/schemas/url.ts";
 
 /**
- * A request of the dialect. `GET /orders/:number` has its argument in the path, `GET /lookup?item` in the
- * query; without that parameter the request does not belong to the dialect.
+ * The method and path of a dialect's route. `GET /orders/:number` takes its argument from the path. `GET /lookup?item`
+ * takes it from the query parameter `item`, and does not match a request without that parameter.
  */
 export type DialectRequest = `${"GET" | "POST" | "DELETE"} /${string}`;
 
-/** The rest of a request, besides its argument. */
+/** What a dialect's handler receives about a request, in addition to the route's path or query parameter. */
 export interface RequestData {
-  /** The fields of a POST. Other requests have none. */
+  /** The JSON body of a POST. Empty for other methods. */
   readonly body: Fields;
-  /** The text after the question mark. */
+  /** The URL's query string, without the question mark. */
   readonly query: string;
   /** The market's currency. */
   readonly currency: string;
@@ -30,19 +30,21 @@ export interface RequestData {
 
 export interface Dialect {
   /**
-   * The built-in market that the dialect was made for. Another market works too if it has the same resource and allows
-   * orders of the same types.
+   * The built-in set of items that the dialect was made for. Another market works too, if its items have the same URL
+   * path (such as `/stocks`) and it allows the same order types.
    */
   readonly market: "stocks" | "numbered-stocks" | "toys" | "books";
   /**
-   * What the original server did with a connection after a reply. Clients rely on it: Python's `http.client`
-   * loses the body of a reply that keeps the connection open, if its user closes the connection before
-   * reading.
+   * Whether the original server kept or closed a connection after a reply. Clients rely on this. For example, if a
+   * program closes its Python `http.client` connection before reading the reply, it loses the body of a keep-alive
+   * reply.
    */
   readonly connection: "kept" | "closed";
-  /** Set if the dialect's items have the API's form, so cached replies can be sent unchanged. */
+  /**
+   * Set if the dialect shows items in the same JSON format as the API, so that cached replies can be sent unchanged.
+   */
   readonly itemsAsInApi?: true;
-  /** The handler of each request. `argument` is the request's path or query parameter. */
+  /** The handler of each route. `argument` is the value of the route's path or query parameter. */
   readonly answers: Readonly<Record<DialectRequest, (argument: string, requested: RequestData) => Action>>;
 }
 
@@ -52,11 +54,11 @@ export type ApiCall = "item" | "change" | "items" | "place" | "order" | "leader"
 /** A call of the API, and how its reply is translated. */
 interface CallAction extends DialectTranslator {
   readonly call: ApiCall;
-  /** The last part of the path, or the query, as in a URL. */
+  /** The end of the API call's URL, already escaped: the last path segment, or the query string. */
   readonly at: string;
 }
 
-/** Drops an item or a page from the cache. Returns whether there was a reply. */
+/** Drops the reply for an item or a page of items from the cache. Returns whether that reply was cached. */
 type EvictFromCache = (cacheable: CacheableRead) => boolean;
 
 export type Action = CallAction | { readonly reply: (forget: EvictFromCache) => DialectReply };
@@ -84,11 +86,14 @@ interface Refusal {
   readonly body: ReplyBody;
 }
 
-/** How replies of the API are translated. Those without an entry are sent in the API's form. */
+/**
+ * How the API's replies are translated: `done` handles success, and `refused` handles errors by reason. A reply that
+ * has no mapping is sent in the API's own format.
+ */
 interface ReplyMapping<Data> {
   readonly done?: (data: Data) => ReplyBody;
   readonly refused?: Readonly<Partial<Record<ApiReason, Refusal>>>;
-  /** Maps refusals with any other reason. */
+  /** Translates the errors whose reason is not listed in `refused`. */
   readonly otherwise?: (error: ApiError) => Refusal;
 }
 
@@ -98,7 +103,7 @@ export interface ApiError {
   readonly message: string;
 }
 
-/** The fields of the API's `data` that dialects read. */
+/** The fields of an item in the API's replies that dialects read. */
 export interface Item {
   readonly id: number;
   readonly name: string;
@@ -130,7 +135,7 @@ interface Leader {
   readonly port: number;
 }
 
-/** An id has one spelling: `0001` is not an id. */
+/** Whether the argument is an item id: a positive integer without leading zeros, so `0001` is not an id. */
 export function isId(argument: string): boolean {
   return /^[1-9][0-9]*$/.test(argument);
 }
@@ -140,7 +145,7 @@ function toReply(status: number, body: ReplyBody): DialectReply {
   return { status, body: JSON.stringify(body), type: jsonType };
 }
 
-/** The optional parts of a call. */
+/** The optional parts of an API call that a dialect makes. */
 interface CallOptions<Data> {
   readonly body?: Fields;
   /** Restores the client's own spelling of names in the API's `data`, because the client compares them with what it sent. */
@@ -155,7 +160,7 @@ function callApi<Data>(
   { body, renamed = (data) => data }: CallOptions<Data> = {},
 ): CallAction {
   const translate = (status: number, text: string): DialectReply => {
-    // The text is the API's own, so its structure is known.
+    // The text was written by Bazaar's own API, so it needs no validation.
     if (status === 200) {
       const data = renamed((JSON.parse(text) as { data: Data }).data);
       return toReply(200, done === undefined ? { data } : done(data));
@@ -172,7 +177,10 @@ function withName<Named extends { readonly name?: string }>(named: Named, name: 
   return typeof name === "string" && named.name !== undefined ? { ...named, name } : named;
 }
 
-/** An item that was requested by its id keeps its own name. */
+/**
+ * Returns a function that replaces an item's name with the spelling that the client requested. An item that was
+ * requested by id keeps its stored name.
+ */
 function withRequestedName(item: string): (data: Item) => Item {
   return (data) => (isId(item) ? data : withName(data, item));
 }
@@ -193,7 +201,8 @@ export function changeItem(
   currency: string,
   mapping: ReplyMapping<Item>,
 ): Action {
-  // A price that is not an integer in minor units is passed on as it is, and the API reports the error.
+  // A price that cannot be converted to an integer of minor units is passed on unchanged, so that the API reports the
+  // error.
   const priceMinor = typeof price === "number" ? (toMinor(price, currency) ?? price) : price;
   const body = { ...(delta !== undefined && { delta }), ...(price !== undefined && { priceMinor }) };
   return callApi("change", encodeURIComponent(item), mapping, { body, renamed: withRequestedName(item) });
@@ -204,14 +213,14 @@ export function searchTopic(topic: string, mapping: ReplyMapping<readonly Item[]
   return callApi("items", `?topic=${encodeURIComponent(topic)}`, mapping);
 }
 
-/** Places an order with the API's fields, and ignores other fields. The quantity may be a string of digits. */
+/** Places an order. Only the fields in `orderFields` are passed to the API. The quantity may be a string of digits. */
 export function placeOrder(order: Fields, mapping: ReplyMapping<Order> = {}): Action {
   const body: Record<string, unknown> = {};
   for (const field of orderFields) if (order[field] !== undefined) body[field] = order[field];
   const { quantity } = body;
   if (typeof quantity === "string" && allDigits.test(quantity)) body.quantity = Number(quantity);
   const renamed = (placed: Order): Order => {
-    // The order was placed, so the request was well-formed, and the reply has its lines in the same order.
+    // The order succeeded, so the request's lines are well-formed, and the reply lists them in the same sequence.
     const requested = (body.lines ?? [body]) as readonly Fields[];
     const lines = placed.lines.map((line, i) => withName(line, requested[i]?.name));
     return { ...withName(placed, body.name), lines };
@@ -219,7 +228,10 @@ export function placeOrder(order: Fields, mapping: ReplyMapping<Order> = {}): Ac
   return callApi("place", "", mapping, { body, renamed });
 }
 
-/** Returns an order's only line. Published systems cannot show an order with several lines, so the result is then empty. */
+/**
+ * Returns an order's only line. For an order with several lines it returns an empty object, because the published
+ * systems cannot show such orders.
+ */
 export function onlyLine({ lines }: Order): Partial<Line> {
   return lines.length === 1 ? (lines[0] ?? {}) : {};
 }

@@ -1,4 +1,4 @@
-/** The dialect of the stock bazaar that was written with Flask. */
+/** The requests and replies of the published stock bazaar that was written with Flask. */
 import {
   type Dialect,
   errorReply,
@@ -11,8 +11,8 @@ import {
 } from "./dialect.ts";
 
 /**
- * This dialect's clients write `Buy` or `buy`, and compare what they wrote with the order that they get back. If they
- * wrote anything but the API's spelling, it is stored as the order's reference.
+ * Converts a client's trade type to the API's lower-case order type. Clients write `Buy` or `buy`, and expect the same
+ * spelling when they look up the order. So any spelling other than lower case is stored as the order's reference.
  */
 function readOrderType(written: unknown): { readonly type: unknown; readonly reference?: string } {
   if (typeof written !== "string") return { type: written };
@@ -66,7 +66,8 @@ export const flask: Dialect = {
         },
         refused: { "order-not-found": errorReply(404, "order not found") },
       });
-      // The reply reveals nothing of the reference except the spelling of the order's type.
+      // Any caller may read the full order here, because the reply uses the order's reference only for the spelling of
+      // the trade type.
       return { ...found, omitsCustomer: true };
     },
     "GET /rm?stock_name": (stock_name) =>

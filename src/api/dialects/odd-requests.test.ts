@@ -1,4 +1,4 @@
-/** Every request in a dialect gets an answer, and errors in it never count as failures of the front-end. */
+/** Sends random, unusual requests to every dialect. Each must get an answer, and never a server error (5xx). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -24,7 +24,7 @@ const body = fc.oneof(
   fc.json({ maxDepth: 2 }),
 );
 
-/** A request from the dialect's table with this argument. */
+/** Builds the URL of a dialect's route, with `text` as its path or query parameter. */
 function urlOf(request: string, text: string): string {
   const escaped = encodeURIComponent(text);
   const path = request.slice(request.indexOf("/"));
@@ -32,7 +32,7 @@ function urlOf(request: string, text: string): string {
 }
 
 for (const dialect of dialectNames) {
-  test(`unusual arguments and bodies in ${dialect} get an answer, and never a 5xx`, async (t) => {
+  test(`random unusual parameters and bodies sent to the ${dialect} dialect always get an answer, and never a 5xx`, async (t) => {
     const world = await worldFor(t, { dialect });
     const requests = Object.keys(dialects[dialect].answers);
     await fc.assert(

@@ -1,4 +1,4 @@
-/** "Pygmy", a book store. Every call of its `GET /buy` places an order for one copy. */
+/** The requests and replies of "Pygmy", a published book store. Each `GET /buy` places an order for one copy. */
 import {
   type Action,
   changeItem,
@@ -15,8 +15,8 @@ import {
 } from "./dialect.ts";
 
 /**
- * A book's title is the item's name, which is what an order stores. So a buyer gets the title that was looked
- * up.
+ * Converts items to Pygmy's list of books. The item's name serves as the title, because orders store the name. So `GET
+ * /buy` reports the same title as a lookup.
  */
 const toBookList = (items: readonly Item[]) => ({
   books: items.map(({ id, name: title, topic, price, quantity }) => {
@@ -33,7 +33,10 @@ const bookReplyMapping = {
 
 const lookUpBook = (item: string): Action => lookUpItem(item, bookReplyMapping);
 
-/** In the original, the order service notified one catalog, which notified the other. Here the log updates all catalogs. */
+/**
+ * Changes a book's stock or cost. In the original system, one catalog passed each update on to the other. Here the
+ * replicated log updates all catalogs.
+ */
 function update(item: string, { body: { delta, cost }, currency }: RequestData): Action {
   if (delta === undefined && cost === undefined) return lookUpBook(item);
   return changeItem(item, { delta, price: cost }, currency, bookReplyMapping);

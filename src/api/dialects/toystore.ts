@@ -1,7 +1,10 @@
-/** The toy store. Its clients compare the whole reply to `GET /orders/<number>` with what they ordered. */
+/**
+ * The requests and replies of the published toy store. Its clients compare the whole reply to `GET /orders/<number>`
+ * with what they ordered.
+ */
 import { type Dialect, findOrder, forgetItem, lookUpItem, onlyLine, placeOrder } from "./dialect.ts";
 
-/** The original's reply when its leader had crashed. */
+/** What the original toy store replied when its leader had crashed. */
 const leaderCrashedReply = { status: 500, body: { error: "Internal Server Error" } };
 
 export const toystore: Dialect = {

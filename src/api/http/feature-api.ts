@@ -18,16 +18,19 @@ export type FeatureSample = Pick<Sample, "labels" | "value"> & { readonly name: 
 export interface BackgroundHooks {
   /** Called every few milliseconds, with the monotonic clock. */
   tick?(nowMs: number): void;
-  /** Decides who is served. Only one feature has a gate. */
+  /** Authenticates callers and decides which requests are allowed. Only one feature provides a gate. */
   readonly gate?: Gate;
-  /** The front-end has started when all features are ready. */
+  /** Whether this feature can serve requests. The front-end's startup ends when all features are ready. */
   isReady?(): boolean;
   status?(): Pick<ProcessStatus, "access" | "isUnencrypted" | "warnings">;
-  /** While the host is draining, requests are served, but none may last long. */
+  /**
+   * Tells the feature whether its host is draining. The feature must then still serve requests, but allow no
+   * long-running ones.
+   */
   setDraining?(isDraining: boolean): void;
   /** Called when the front-end begins to stop. */
   stop?(): void;
-  /** Values of the feature's `metrics`. */
+  /** Returns the current values of the metrics that the feature declares in `metrics`. */
   samples?(): readonly FeatureSample[];
 }
 
@@ -35,18 +38,21 @@ export interface FeatureApi<Part = never, Started = unknown> extends Partial<Vie
   /** Creates the feature's state in a front-end. The feature's routes receive that state as their second argument. */
   start?(context: RouteContext): Started & BackgroundHooks;
   readonly routes: readonly Route<Part>[];
-  /** The feature-specific fields that the feed shows for each kind of change. */
+  /** The feature-specific fields that the change feed shows for each kind of change. */
   readonly changes?: { readonly [Kind in JournalChange["kind"] | "change-carried"]?: Entries };
   /** The feature's metrics, keyed by name. The counters of its routes are not listed here. */
   readonly metrics?: Readonly<Record<string, Family>>;
-  /** Requests that the service sends, as in the section `webhooks` of OpenAPI. */
+  /** The webhook requests that Bazaar sends for this feature, in the format of OpenAPI's `webhooks` section. */
   readonly sends?: Readonly<Record<string, object>>;
 }
 
-/** Checks that the routes take what `start` returns, and then hides that type. */
+/**
+ * Declares a feature's API. The compiler checks that the routes accept the state that `start` returns, and the result's
+ * type omits that state.
+ */
 export const featureApi = <Part = unknown>(api: FeatureApi<Part, Part>): FeatureApi => api;
 
-/** Every error of the service by its reason. */
+/** Collects all kinds of errors that the service can return, keyed by their `reason`. */
 export function errorKinds(apis: readonly FeatureApi[]): ReadonlyMap<string, ErrorKind> {
   const refusals = apis.flatMap(({ refusals = {} }) =>
     Object.entries(refusals).map(([reason, view]) => ({ ...view, reason })),

@@ -1,9 +1,15 @@
-/** An error in one asynchronous handler must not end the process, which serves other requests. */
+/**
+ * Reports an exception in an asynchronous request handler. It must not crash the front-end, which is serving other
+ * requests too.
+ */
 import { isLastReplySent, respondProblem } from "./request/http-context.ts";
 import { problem } from "./request/problem.ts";
 import type { Call } from "./route.ts";
 
-/** Logs the error, and answers `internal`. `what` is a noun such as "import", and `advice` is a sentence. */
+/**
+ * Logs the exception, and answers the request with the error `internal`. `what` names the failed operation, such as
+ * "import", and `advice` is a sentence that tells the client what to do.
+ */
 export function answerFailure(
   { context, http }: Pick<Call, "context" | "http">,
   error: unknown,

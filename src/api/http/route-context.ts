@@ -1,6 +1,6 @@
 /**
- * Everything that routes may use of the process that serves them. The front-end owns the connections, cache, lease,
- * session and threads. Routes see them only through the interfaces here and in services/.
+ * The services of the front-end that route handlers may use. The front-end owns the connections, cache, lease, session
+ * and threads. Routes see them only through the interfaces here and in services/.
  */
 
 import type { FrontendConfig, ProcessHost } from "../../protocol/process.ts";
@@ -20,7 +20,10 @@ export interface RouteContext extends ChangeContext, ReadServices, Pick<ProcessH
   readonly maxQuantity: number;
   /** The most client connections that this front-end serves at a time. */
   readonly connectionsMax: number;
-  /** The time since which polls have been queued continuously, here or at the public port. It is `now()` if none is queued. */
+  /**
+   * When the queue of waiting polls, in this front-end or at the public port, was last empty. Returns `now()` if no
+   * poll is queued.
+   */
   readonly backlogSinceMs: () => number;
   readonly items: ItemReader;
   readonly lease: HeldLease;
@@ -46,7 +49,8 @@ export interface ListRenderer {
 export interface Exporter {
   /**
    * Answers the request with a whole table, or with an error if too many exports are running or no replica answers. A
-   * failure after the first byte closes the connection, so that the client cannot take a part for the whole file.
+   * failure after the first byte closes the connection, so that the client cannot mistake a partial file for a complete
+   * one.
    */
   send<Options>(http: NodeHttpContext, table: ExportTable<Options>, options: Options & ExportOptions): void;
 }

@@ -33,7 +33,7 @@ import { type AnswerOptions, readChangeBody, submitChange } from "./writes/submi
 
 type Method = "GET" | "POST" | "PATCH" | "DELETE";
 
-/** A request that has passed the checks of its route. */
+/** What a route's handler receives: a request whose path parameter, query and body have been validated. */
 export interface Call<Parameter = unknown, Query = unknown, Body = unknown, Via = NodeHttpContext> {
   readonly http: Via;
   readonly context: RouteContext;
@@ -47,25 +47,31 @@ export interface Call<Parameter = unknown, Query = unknown, Body = unknown, Via 
 interface RouteDescription {
   readonly summary: string;
   readonly allow: AccessRule;
-  /** The minimum version of the rules that the route needs. Submitted commands are checked even without this field. */
+  /**
+   * The minimum rules version that the market must have adopted for this route. Even without this field, `submit`
+   * checks the version that each command needs.
+   */
   readonly since?: number;
-  /** A body that the handler reads itself, by its media type. */
+  /** The schemas, by media type, of a request body that the handler reads and parses itself. */
   readonly unreadBody?: Readonly<Record<string, Reader>>;
   /** The reply's schema, or its schemas by media type. */
   readonly reply: Reader | Readonly<Record<string, Reader>>;
-  /** Errors besides those that follow from the rest of the description. */
+  /** Errors that the route can return, in addition to those implied by its other fields. */
   readonly errors?: readonly (Reason | Refusal["reason"] | ErrorKind)[];
-  /** Commands that the handler submits without the request's key, and whose refusals it passes on. */
+  /**
+   * Commands that the handler submits without the request's idempotency key. Their refusals are returned to the client,
+   * and so are documented for the route.
+   */
   readonly refusalsOf?: readonly Command["kind"][];
   /**
-   * Set if the route makes a change with an idempotency key. Lists its commands, which determine its refusals, and its
-   * outcome metric.
+   * Set if the route is a write request with an idempotency key. `commands` determines which refusals it can return,
+   * and `counter` is the metric that counts its outcomes.
    */
   readonly changes?: {
     readonly commands: readonly IdentifiedCommand["kind"][];
     readonly counter: ChangeCounter;
   };
-  /** Whether its replies have `Bazaar-Position`, although it has neither `query` nor `changes`. */
+  /** Set if the route's replies have a `Bazaar-Position` header although it declares neither `query` nor `changes`. */
   readonly hasPosition?: true;
 }
 
@@ -82,10 +88,16 @@ interface Request<Parameter, Query, Body, Direct> {
 /** A route with its handler. `Part` is the state that the route's feature keeps in each front-end. */
 export interface Route<Part = unknown> extends RouteDescription, Request<unknown, Entries, unknown, boolean> {
   readonly method: Method;
-  /** A path has at most one parameter, as in `/orders/:number/cancel`. `{items}` stands for the market's word for its items. */
+  /**
+   * The URL pattern. It has at most one parameter, as in `/orders/:number/cancel`. `{items}` stands for the market's
+   * configured name for its items, such as `stocks`.
+   */
   readonly path: string;
   readonly isBodyOptional: boolean;
-  /** `segment`: the path's parameter as sent. `query`: the text after the question mark. */
+  /**
+   * Validates the request and runs the handler. `segment` is the path parameter, still URL-encoded, and `query` is the
+   * query string.
+   */
   readonly serve: (
     http: NodeHttpContext,
     segment: string,
@@ -95,7 +107,7 @@ export interface Route<Part = unknown> extends RouteDescription, Request<unknown
   ) => void;
 }
 
-/** The body of a change that needs none. */
+/** The body schema of a write request that takes no fields. */
 export const noBody = object("this request", {});
 
 const noParameter = { value: undefined };
@@ -168,7 +180,7 @@ export function route<
 
 type WithoutId<Command> = Command extends unknown ? Omit<Command, "id"> : never;
 
-/** A command whose id will follow from the request's idempotency key. */
+/** A command that has no request id yet. The id is derived later from the request's idempotency key. */
 export type NewCommand = WithoutId<IdentifiedCommand>;
 
 export type AnyCall = Call<unknown, unknown, unknown, HttpContext>;
@@ -179,7 +191,7 @@ export function outcomesOf({ context, route: { changes, path } }: AnyCall): Chan
 }
 
 interface SubmitOptions extends AnswerOptions {
-  /** Why the stock changes, for the feed. */
+  /** The reason for a stock change, which the change feed shows. */
   readonly note?: string | undefined;
 }
 
@@ -199,7 +211,10 @@ export function submit(call: AnyCall, command: NewCommand, options: SubmitOption
   );
 }
 
-/** The actor to record in the request's commands. Older rules have no actors, and refuse a command that has a note. */
+/**
+ * Returns the actor (API key, buyer and note) to record in the request's commands. Older rules versions record no
+ * actors, so there the result is undefined, unless there is a note, which they refuse.
+ */
 export function actorOf(
   { replicas }: ChangeContext,
   { caller: { actor } }: HttpContext,
@@ -209,10 +224,10 @@ export function actorOf(
   return hasRules(replicas.rules, accessSince) ? actor : undefined;
 }
 
-/** The field `note` of a change of stock. */
+/** The optional body field `note` of requests that change the stock. */
 export const noteField = { note: optional(describe("Why the stock changes. The feed shows it.", text)) };
 
-/** The schemas of a reply by their media types. */
+/** Returns a route's reply schemas keyed by media type. A single schema counts as `application/json`. */
 export function mediaTypes(reply: Route["reply"]): Readonly<Record<string, Reader>> {
   return "~run" in reply ? { "application/json": reply as Reader } : reply;
 }

@@ -1,12 +1,13 @@
 /**
- * Restates the schemas of an OpenAPI document for code generators of statically typed languages, such as NSwag. Requests and
- * replies are valid exactly as before.
+ * Rewrites the schemas of an OpenAPI document so that code generators for statically typed languages, such as NSwag,
+ * can use them. The schemas accept exactly the same values as before.
  *
  * - An integer gets a `format`. Generators otherwise assume 32 bits, which positions and amounts exceed.
  * - The schema `false`, which NSwag cannot parse, becomes `{ not: {} }`.
- * - A union of objects also lists the fields of all its alternatives, from which a language without unions makes one class.
- *   The alternatives exclude each other, and move to `allOf[0].anyOf`. NSwag uses only the first alternative of a `oneOf`, and
- *   openapi-typescript would take fields beside an `anyOf` for one more alternative.
+ * - A union of objects also lists the fields of all its alternatives, so that a language without unions gets one class
+ *   with all fields. The alternatives, which are mutually exclusive, move to `allOf[0].anyOf`. NSwag uses only the
+ *   first alternative of a `oneOf`, and openapi-typescript would treat fields beside an `anyOf` as one more
+ *   alternative.
  */
 import { present } from "../../lib/assert.ts";
 import { type Fields, isFields } from "../http/schemas/reader.ts";
@@ -26,9 +27,9 @@ export function adaptForGenerators(document: Fields): Fields {
     if (key === "properties")
       return mapValues(node, (field) => (field === false ? { not: {} } : visit(field)));
     const { oneOf, ...own } = node;
-    // A `oneOf` below `not` is a condition, and has no class.
+    // A `oneOf` inside `not` is only a constraint. Generators make no class from it, so it is left unchanged.
     if (!Array.isArray(oneOf) || key === "not") return withFormat(mapValues(node, visit));
-    // Beside `properties`, a `oneOf` only says which of the fields go together.
+    // A `oneOf` beside `properties` is not a union of types: it only says which of the fields may be combined.
     if ("properties" in own) return { ...mapValues(own, visit), allOf: [{ oneOf }] };
     return mapValues({ ...merge(oneOf, schemas), ...own, allOf: [{ anyOf: oneOf }] }, visit);
   };
@@ -41,14 +42,14 @@ function withFormat(schema: Fields): Fields {
   return { ...schema, format: isSmall ? "int32" : "int64" };
 }
 
-/** Follows references, and flattens unions. */
+/** Lists the alternatives of a union schema, resolving `$ref` and flattening nested unions. */
 function alternativesOf(schema: Fields, named: NamedSchemas): readonly Fields[] {
   const { $ref, oneOf } = schema;
   if (typeof $ref === "string") return alternativesOf(present(named[$ref.replace(/.*\//, "")], $ref), named);
   return Array.isArray(oneOf) ? oneOf.flatMap((each) => alternativesOf(each, named)) : [schema];
 }
 
-/** One schema that accepts at least what each of these accepts. */
+/** Merges the schemas into one that accepts every value that any of them accepts. */
 function merge(schemas: readonly Fields[], named: NamedSchemas): Fields {
   const forms = schemas.flatMap((schema) => alternativesOf(schema, named));
   const type = forms[0]?.type;
@@ -77,7 +78,10 @@ function merge(schemas: readonly Fields[], named: NamedSchemas): Fields {
   return { type, properties: Object.fromEntries(properties), required };
 }
 
-/** A field keeps its schema if all alternatives agree on it. An `enum` is dropped, because later versions may add alternatives. */
+/**
+ * Merges the schemas that one field has in a union's alternatives. If they are all equal, that schema is kept. An
+ * `enum` is dropped, because later versions may add alternatives.
+ */
 function mergeField(variants: readonly Fields[], named: NamedSchemas): Fields {
   const shapes = variants.map(({ description: _, enum: __, ...shape }) => shape);
   const isShared = new Set(shapes.map((shape) => JSON.stringify(shape))).size === 1;

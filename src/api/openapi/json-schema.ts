@@ -6,8 +6,8 @@ import { type Fields, isFields, type Reader } from "../http/schemas/reader.ts";
 export type NamedSchemas = Record<string, Fields>;
 
 /**
- * Converts every schema in the value, at any depth. With `named`, a schema that has a title is moved there and replaced by a
- * reference.
+ * Converts every Valibot schema inside `value` to JSON Schema, at any depth. If `named` is given, each schema that has
+ * a title is moved into `named` and replaced by a `$ref`.
  */
 export function jsonSchema(value: object, named?: NamedSchemas): Fields {
   const visit = (node: unknown): unknown => {
@@ -15,7 +15,7 @@ export function jsonSchema(value: object, named?: NamedSchemas): Fields {
     if (!isFields(node)) return node;
     const converted = Object.entries(expand(node)).map(([key, inner]) => [key, visit(inner)]);
     const { title, ...schema }: Fields = Object.fromEntries(converted);
-    // Elsewhere, `title` is the name of a field.
+    // In an object that is not a schema, `title` is just a property's name.
     if (named === undefined || typeof title !== "string" || !isSchema(schema))
       return Object.fromEntries(converted);
     named[title] = schema;
@@ -26,7 +26,10 @@ export function jsonSchema(value: object, named?: NamedSchemas): Fields {
 
 const isSchema = (node: Fields): boolean => "type" in node || "oneOf" in node;
 
-/** The outermost level of a schema, with the simplest keywords that say the same. */
+/**
+ * Converts the top level of a schema to JSON Schema, resolves `extends`, and simplifies a nullable `anyOf` to a list of
+ * types.
+ */
 function expand(node: Fields): Fields {
   if ("~run" in node) {
     const config = { typeMode: "input", target: "draft-2020-12" } as const;

@@ -1,4 +1,7 @@
-/** The published description is valid and correct: about what is refused, and about the replies. */
+/**
+ * Checks that the OpenAPI document is valid, and that it matches the requests that the API accepts and the replies that
+ * it sends.
+ */
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -41,7 +44,7 @@ function typed(value: string, { type }: Schema): unknown {
   return type === "integer" && /^-?[0-9.]+$/.test(value) ? Number(value) : value;
 }
 
-describe("the API's description", () => {
+describe("the OpenAPI document", () => {
   // The other formats are only documentation, and are not validated here.
   const ignored = Object.fromEntries(
     ["uri", "uri-reference", "email", "media-range", "regex", "int32", "int64"].map((name) => [name, true]),
@@ -54,13 +57,13 @@ describe("the API's description", () => {
     ajv.addSchema(api, "api");
   });
 
-  /** The schema at a place in the description, with whatever it refers to. */
+  /** Compiles a validator for the schema at this path in the OpenAPI document. */
   function schemaAt(...path: readonly string[]): ValidateFunction {
     const pointer = path.map((part) => part.replaceAll("~", "~0").replaceAll("/", "~1")).join("/");
     return ajv.compile({ $ref: `api#/${pointer}` });
   }
 
-  longTest("is valid OpenAPI 3.1", () => {
+  longTest("the published document is valid OpenAPI 3.1", () => {
     const validate = ajv.compile(JSON.parse(readFileSync(official, "utf8")) as Schema);
     assert.ok(validate(api), ajv.errorsText(validate.errors));
     for (const [name, schema] of Object.entries(api.components.schemas)) {
@@ -68,7 +71,7 @@ describe("the API's description", () => {
     }
   });
 
-  test("has only schemas that code generators can turn into usable classes", () => {
+  test("the OpenAPI document has only schemas that code generators can turn into usable classes", () => {
     const problems: string[] = [];
     const visit = (node: unknown, path: string): void => {
       if (typeof node === "boolean" && /\/(properties\/\w+|items|not|\w+Of\/\d+)$/.test(path))
@@ -89,7 +92,7 @@ describe("the API's description", () => {
     });
   });
 
-  test("says which fields of a request go together", () => {
+  test("the OpenAPI request schemas reject invalid combinations of fields, such as both a name and lines in an order", () => {
     const cases = [
       ["NewOrder", { ...fish, type: "sell", minPriceMinor: 1 }, { ...fish, minPriceMinor: 1 }],
       ["NewOrder", { lines: [fish, { id: 2, quantity: 1 }] }, { ...fish, lines: [fish] }],
@@ -102,7 +105,7 @@ describe("the API's description", () => {
     }
   });
 
-  test("has request examples that the API accepts unchanged", async () => {
+  test("the API accepts every example request body of the OpenAPI page unchanged", async () => {
     const page = await (await fetch(`${world.url}/openapi.html`)).text();
     const functions = ["resolve", "example"].map(
       (name) => new RegExp(`^function ${name}\\b.*?^}`, "ms").exec(page)?.[0],
@@ -148,33 +151,36 @@ describe("the API's description", () => {
     assert.ok(sent >= 4, `${sent} bodies`);
   });
 
-  longTest("describes the accepted values of every query parameter", async () => {
-    for (let i = 0; i < 5; i++) await world.post("/orders", { name: "FishCo", quantity: 1 });
-    const tried = Object.entries(api.paths).flatMap(([path, { get }]) =>
-      (get?.parameters ?? [])
-        .filter((parameter) => parameter.in === "query")
-        .flatMap((parameter) => values.map((value) => ({ path, parameter, value })))
-        .filter(({ parameter: { name }, value }) => {
-          // A cursor is opaque, so its schema can only say that it is a string.
-          if (name === "after" && path !== "/orders") return false;
-          // A read would wait for a position that was not reached yet.
-          return name !== "atLeast" || !(Number(value) > 5);
+  longTest(
+    "the OpenAPI schema of each query parameter accepts exactly the values that the API accepts",
+    async () => {
+      for (let i = 0; i < 5; i++) await world.post("/orders", { name: "FishCo", quantity: 1 });
+      const tried = Object.entries(api.paths).flatMap(([path, { get }]) =>
+        (get?.parameters ?? [])
+          .filter((parameter) => parameter.in === "query")
+          .flatMap((parameter) => values.map((value) => ({ path, parameter, value })))
+          .filter(({ parameter: { name }, value }) => {
+            // A cursor is opaque, so its schema can only say that it is a string.
+            if (name === "after" && path !== "/orders") return false;
+            // Skip high values of `atLeast`: the read would wait for a log position that the market has not reached.
+            return name !== "atLeast" || !(Number(value) > 5);
+          }),
+      );
+      assert.ok(tried.length > 100);
+      const wrong = await Promise.all(
+        tried.map(async ({ path, parameter: { name, schema }, value }) => {
+          const url = `${path.replace("{id}", noHold).replace(/{\w+}/, "1")}?${name}=${encodeURIComponent(value)}`;
+          const taken = (await world.get(url)).status !== 400;
+          return taken === ajv.validate(schema, typed(value, schema))
+            ? []
+            : [`${path} ${name}=${value}: ${taken}`];
         }),
-    );
-    assert.ok(tried.length > 100);
-    const wrong = await Promise.all(
-      tried.map(async ({ path, parameter: { name, schema }, value }) => {
-        const url = `${path.replace("{id}", noHold).replace(/{\w+}/, "1")}?${name}=${encodeURIComponent(value)}`;
-        const taken = (await world.get(url)).status !== 400;
-        return taken === ajv.validate(schema, typed(value, schema))
-          ? []
-          : [`${path} ${name}=${value}: ${taken}`];
-      }),
-    );
-    assert.deepEqual(wrong.flat(), []);
-  });
+      );
+      assert.deepEqual(wrong.flat(), []);
+    },
+  );
 
-  test("matches the actual replies", async () => {
+  test("actual replies of the API, including errors, conform to their OpenAPI schemas", async () => {
     const placed = await world.post("/orders", { name: "FishCo", quantity: 1, customer: "carla" });
     const lines = [{ id: 1, quantity: 1 }];
     const orders = [{ lines }, { name: "FishCo", quantity: 1_000_000 }];

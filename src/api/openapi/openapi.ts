@@ -1,4 +1,4 @@
-/** The API's description in OpenAPI 3.1, for `GET /openapi.json`. It follows from the descriptions of the routes. */
+/** Builds the OpenAPI 3.1 document for `GET /openapi.json` from the declarations of the routes. */
 
 import { schema } from "../../app/schema.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -69,7 +69,7 @@ const toPascalCase = (name: string): string =>
 const content = (types: Readonly<Record<string, Reader>>): Fields =>
   Object.fromEntries(Object.entries(types).map(([type, schema]) => [type, { schema }]));
 
-/** A union that generated clients narrow by this property. */
+/** The schema of a discriminated union, whose members generated clients tell apart by `property`. */
 const union = (property: string, members: readonly Reader[]): Reader =>
   rawJsonSchema({ oneOf: members, description: `\`${property}\` tells which. Later versions may add more.` });
 
@@ -171,7 +171,7 @@ function operation(route: Route<never>, path: string, errors: Fields): Fields {
     { $ref: `#/components/headers/${name}` },
   ]);
   return {
-    // `getOrdersByNumber` for `GET /orders/:number`.
+    // For example, `getOrdersByNumber` for `GET /orders/:number`.
     operationId: route.method.toLowerCase() + toPascalCase(path.replace("/:", "/by-")),
     summary: route.summary,
     parameters: parameters(route),
@@ -249,7 +249,10 @@ export function openApiJson(apis: readonly FeatureApi[], market: DescribedMarket
   return JSON.stringify(adaptForGenerators(describeApi(apis, market)));
 }
 
-/** The description in its shortest form, from which the reference pages and the client's types are made. */
+/**
+ * Builds the OpenAPI document without the adaptations for code generators. The reference pages and the client's types
+ * are generated from it.
+ */
 export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: DescribedMarket): Fields {
   const kinds = errorKinds(apis);
   const paths: Record<string, Fields> = {};
@@ -258,11 +261,13 @@ export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: 
   );
   for (const { topic, route } of routes) {
     const path = route.path.replace("{items}", resource);
-    // A path is taken if the market uses the same word for its items (see processes/frontend/server/router.ts).
+    // If the market's items use the same first path segment as this route, the route moves under `/-` (see
+    // processes/frontend/server/router.ts).
     const isTaken = path === route.path && path.split("/")[1] === resource;
     const key = (isTaken ? "/-" : "") + path.replace(/:(\w+)/, "{$1}");
     const made = operation(route, isTaken ? `/own${path}` : path, errorResponses(route, kinds));
-    // With `tags`, generators would move the operation to a class of another name.
+    // `x-topic` is used instead of `tags`, because tags would make generators move the operation to a differently named
+    // class.
     paths[key] = { ...paths[key], [route.method.toLowerCase()]: { ...made, "x-topic": topic } };
   }
   const schemas: NamedSchemas = {};

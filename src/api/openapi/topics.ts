@@ -1,6 +1,9 @@
-/** How the API's references group its requests. An order comes first, because most readers look for that. */
+/**
+ * Groups the routes into topics for the API reference. The topic "Orders" comes first, because most readers look for
+ * it.
+ */
 
-/** The first words of the paths of each topic. */
+/** Maps each topic's title to the first path segments of its routes. */
 const topics: Readonly<Record<string, readonly string[]>> = {
   Orders: ["orders", "customers"],
   Shipping: ["to-ship"],
@@ -12,7 +15,7 @@ const topics: Readonly<Record<string, readonly string[]>> = {
   Operation: ["leader", "cluster", "livez", "readyz", "metrics", "openapi.json", "openapi.html"],
 };
 
-/** Routes by topic. Those with a first word that is not listed above make a topic of their own, named after it. */
+/** Groups routes by topic. A first path segment that is not listed in `topics` becomes a topic of its own. */
 export function groupByTopic<Route extends { readonly path: string }>(
   routes: readonly Route[],
 ): ReadonlyMap<string, readonly Route[]> {

@@ -1,10 +1,13 @@
-/** The records below a table's column names. */
+/** Iterates over a table's data records, which are those below its heading row. */
 
 import { readRecords, type TableRecord } from "./cells/table-records.ts";
 import { decodeText, type TextEncoding } from "./cells/text-encoding.ts";
 import type { TableHeader } from "./table-header.ts";
 
-/** The reader yields to the event loop after this many characters. It does not count rows, which may be empty or huge. */
+/**
+ * The reader yields to the event loop after this many characters. It counts characters and not rows, because rows may
+ * be empty or huge.
+ */
 const charactersPerTurn = 32 * 1024;
 
 /** A marker between records or rows, at which the consumer should yield to the event loop. */
@@ -26,19 +29,22 @@ export function* dataRecords(
     }
     if (record.line <= line) continue;
     const cells = record.cells.map((cell) => cell.trim());
-    // Pages that were pasted together repeat the column names.
+    // Skip blank rows, and repeated heading rows, which occur when several pages were pasted together.
     if (!record.isUnclosed && (isBlank(cells) || headings.every((heading, i) => heading === cells[i])))
       continue;
     yield { ...record, cells };
   }
 }
 
-/** A code fence also counts as blank, because chats and documents show tables in code blocks. */
+/**
+ * Whether a row is blank. A Markdown code fence counts as blank, because tables copied from chats and documents come in
+ * code blocks.
+ */
 function isBlank(cells: readonly string[]): boolean {
   return cells.every((cell) => cell === "" || cell === "```");
 }
 
-/** Pauses between parts of a large file. Returns the number of records. */
+/** Calls `visit` for each record, and awaits `pause` at each `endOfTurn` marker. Returns the number of records. */
 export async function visitRecords<Record>(
   records: PausableIterable<Record>,
   pause: () => Promise<void>,

@@ -9,8 +9,8 @@ import { type PausableIterable, visitRecords } from "./data-records.ts";
 import type { TableHeader } from "./table-header.ts";
 
 /**
- * Unambiguous numbers decide the mark for the whole file. In an exported row, an ambiguous number also decides it if
- * one reading equals the exported value.
+ * Finds the file's decimal mark, or returns an error if it stays ambiguous. Unambiguous numbers decide it for the whole
+ * file. In a re-imported export, an ambiguous price also decides it if one interpretation equals the exported price.
  */
 export async function findDecimalMark(
   records: PausableIterable<TableRecord>,
@@ -21,7 +21,7 @@ export async function findDecimalMark(
   const marks = new Set<DecimalMark>();
   const exportedMarks = new Set<DecimalMark>();
   let ambiguous: FileProblem | undefined;
-  /** The marks in ambiguous prices. */
+  /** The separators (comma or point) that occur in ambiguous prices such as `1,234`. */
   const priceMarks = new Set<string | undefined>();
   const places = [
     ...numberColumns.flatMap((column) => columns.get(column) ?? []),

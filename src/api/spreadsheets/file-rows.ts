@@ -1,4 +1,4 @@
-/** Turns the records of a table into rows of items, skipped rows and problems. */
+/** Converts each record of an imported table to an item row, a skipped row or an error. */
 
 import { tooManyCodePoints } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -13,7 +13,7 @@ import type { ShopRows } from "./shop-rows.ts";
 import type { TableHeader } from "./table-header.ts";
 import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
-/** A row that does not describe an item. The file's notes say why. */
+/** A row that does not describe an item. One of the import's warnings says why it was skipped. */
 export interface SkippedRow {
   readonly line: number;
   readonly isSkipped: true;
@@ -74,7 +74,7 @@ function readRecord(
   { header, format, reader, notes }: ReadContext,
 ): ItemFileRow | SkippedRow | string | undefined {
   if (isUnclosed)
-    return "A quotation mark that begins here has no end. Close it, or double it if it is part of a text.";
+    return "A quotation mark in this row is never closed. Add the closing mark, or write it twice if it is part of the cell's text.";
   if (cells.some((cell, i) => i >= header.headings.length && cell !== ""))
     return "The row has more cells than there are column names. Put quotation marks around values that contain the separator, such as decimal commas.";
   const note = (sentence: string): void => notes.add(line, sentence);

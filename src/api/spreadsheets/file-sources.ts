@@ -1,4 +1,7 @@
-/** The sources of all rows of a shop's file. What a row means may depend on rows that come after it. */
+/**
+ * Collects the sources of all rows in a shop platform's export. A source is an item's identity in that platform. The
+ * rows are collected first, because a row's meaning may depend on later rows.
+ */
 import type { ItemSource } from "../../features/imports/sources.ts";
 import { formatHash, hash128 } from "../../lib/hash128.ts";
 import { integerId } from "./cells/spoiled-codes.ts";
@@ -7,7 +10,7 @@ import type { ColumnCells } from "./columns/item-columns.ts";
 import type { RowSource } from "./columns/item-row.ts";
 import type { ShopFormat, ShopItem } from "./shops/shop-format.ts";
 
-/** Markets store these digests, so they must never change. */
+/** Hashes the parts of an item's source. Markets store these digests, so the algorithm must never change. */
 export const digest = (texts: readonly string[]): string =>
   texts.length === 0 ? "" : formatHash(hash128(Buffer.from(JSON.stringify(texts.map(nameKey)))));
 
@@ -17,7 +20,7 @@ type Identity = Omit<RowSource, "plain" | "coded">;
 
 export class FileSources {
   readonly #keys = new Set<string>();
-  /** The source of each sku, or `null` if several sources share the sku. */
+  /** Maps each sku to the key of its item's source, or to `null` if several items share the sku. */
   readonly #skus = new Map<string, string | null>();
   readonly #hasTokens: boolean;
   readonly #system: string;
@@ -35,7 +38,7 @@ export class FileSources {
     if (written === undefined || (id === item.id && productId === (variant?.productId ?? ""))) return written;
     const source =
       this.#asWritten({ id, ...(variant && { variant: { ...variant, productId } }) }, cells) ?? written;
-    // Version 0.4 stored an id such as `10.0` as it was written, and read its variants as items by themselves.
+    // Version 0.4 stored an id such as `10.0` unchanged, and imported that product's variants as independent items.
     const detached = this.#asWritten({ id: item.id }, cells) ?? written;
     return { ...source, former: [...source.former, written.stored, detached.stored] };
   }
@@ -46,7 +49,7 @@ export class FileSources {
     const isToken = this.#hasTokens && /\D/.test(id);
     const isTitle = !(this.#hasTokens && id) && key === title && /[\s\p{Lu}]/u.test(key);
     if (system === "table" || key === "" || isTitle || (!variant && id === sku)) return undefined;
-    // Other shops use the same numbers, so a number identifies a product only together with its title.
+    // Different shops use the same numeric ids, so a numeric id identifies a product only together with its title.
     const isNumber = system !== "shopify" && /^(?:id:)?\d+$/.test(key);
     const hasOwnId = (isNumber || variant !== undefined) && /^.+$/.test(id);
     const values = variant?.options.map(({ value }) => value) ?? id.split("\n").slice(1);

@@ -1,4 +1,4 @@
-/** Finds the table of items in a file: the text itself, or one sheet of a workbook. */
+/** Finds the table of items in an uploaded file, which is either the whole text file or one sheet of a workbook. */
 
 import type { FileProblem } from "./cells/file-problem.ts";
 import { decodeText, detectEncoding, type TextEncoding } from "./cells/text-encoding.ts";
@@ -51,8 +51,8 @@ function tableIn(
 const utf8 = { label: "utf-8", skipped: 0, isAssumed: false } as const;
 
 /**
- * Scores how likely a sheet is to contain the items: 3 for a shop's table, 2 for one with several known columns or with
- * a question about them, and less for lists of categories and for instructions.
+ * Scores how likely a sheet is to contain the items. A shop platform's export scores 3. A table with several known
+ * columns, or with an error in a recognised heading row, scores 2. Category lists and instructions score less.
  */
 function itemSheetScore(table: FoundTable | FileProblem): number {
   if ("problem" in table) return table.line === undefined ? 0 : 2;

@@ -1,4 +1,7 @@
-/** Finds headings under which a file cannot be read, or under which its numbers may mean something else. */
+/**
+ * Checks a table's headings. Returns an error if the file cannot be imported with them, or if one suggests that its
+ * numbers have another unit or currency.
+ */
 import { isCurrency } from "../../market/definition/currency.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
@@ -23,7 +26,7 @@ export function headerProblem(
     return {
       line,
       problem:
-        'An exported file is read as edits of the available quantities, but this file has a count of the shelf. Delete the column "as exported", and import it with --set-stock.',
+        'This file has counted stock, but its column "as exported" makes the import read quantities as edits of the available units. Delete the column "as exported", and import the file with --set-stock.',
     };
   if (stores.length > requestLimits.locationsMax)
     return {
@@ -51,7 +54,7 @@ export function headerProblem(
       column === "price"
         ? ` If they are in cents, name it "price cents", or say ${columnFlag("priceMinor", heading)}.`
         : "";
-    const problem = `${about} says ${JSON.stringify(unclear)}, which may change what its numbers mean. If they are for single units, name it "${itemColumns[column][0]}", or say ${columnFlag(column, heading)}.${cents}`;
+    const problem = `${about} says ${JSON.stringify(unclear)}, which may change what its numbers mean. If the numbers are per single unit, name it "${itemColumns[column][0]}", or say ${columnFlag(column, heading)}.${cents}`;
     return { line, problem };
   }
   return undefined;
@@ -67,7 +70,10 @@ const harmlessWords = new Set(
   ].flatMap((words) => words.split(" ")),
 );
 
-/** Whether a remark beside `price` or `quantity` certainly does not change the meaning of the numbers. */
+/**
+ * Whether a bracketed remark in a price or quantity heading certainly does not change the meaning of the column's
+ * numbers.
+ */
 function isHarmless(remark: string, currency: string | undefined): boolean {
   const words = remark.replace(/\d+(?:[.,]\d+)?\s*%/g, " ").match(/[\p{L}\p{N}\p{M}]+|\p{Sc}/gu) ?? [];
   return words.every(

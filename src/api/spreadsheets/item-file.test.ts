@@ -68,7 +68,7 @@ for (const [how, file] of Object.entries(sameItems))
     assert.deepEqual(withoutLines(await read(file)), expected);
   });
 
-test("the user is asked about an ambiguous file, and the answer is applied", async () => {
+test("a price such as 1,234 gives an error that asks for the decimal mark, and is parsed once the user names it", async () => {
   const file = "name;price\nA;1,234\nB;2\n";
   assert.match(await problemIn(file), /^2: "1,234" may be 1234 or 1\.234, .* comma or a point\.$/);
   assert.deepEqual(withoutLines(await read(file, { decimalMark: "." }))[0], {
@@ -81,7 +81,7 @@ test("the user is asked about an ambiguous file, and the answer is applied", asy
   assert.deepEqual(withoutLines(await read(`${file}C;3,5\n`, kuwait))[0], { name: "A", priceMinor: 1_234 });
 });
 
-test("in an exported file, unedited prices determine the decimal mark", async () => {
+test("in a re-imported export, prices that still equal their exported values determine the decimal mark", async () => {
   const dinars = { currency: "KWD", decimals: 3 } as const;
   const item = { id: itemId(1), name: "A", quantity: 1, volume: 0, supplied: 1, changed: position(1) };
   const before = (priceMinor: number): string => describeExported({ ...item, priceMinor }, "here");
@@ -140,11 +140,11 @@ const refusals: readonly (readonly [file: string | Uint8Array, cause: RegExp])[]
 ];
 
 for (const [file, cause] of refusals)
-  test(`a refusal names the cause: ${cause.source.slice(0, 50)}`, async () => {
+  test(`an invalid item file is refused with a message that names the cause: ${cause.source.slice(0, 50)}`, async () => {
     assert.match(await problemIn(file), cause);
   });
 
-test("bracketed remarks in a heading are applied, or ignored if harmless", async () => {
+test('a price heading with "(in cents)" is read as cents, and a harmless remark such as "(USD)" is ignored', async () => {
   for (const heading of ["Price (in cents)", "Preis (in Cent)", "price [cents]"])
     assert.deepEqual(withoutLines(await read(`name,${heading}\nA,1799\n`)), [
       { name: "A", priceMinor: 1_799 },
@@ -177,7 +177,7 @@ test("floating-point error in the last digits of a calculated price is ignored",
   assert.ok(long !== undefined && "priceMinor" in long && long.priceMinor === 1_234_567_890_123_400);
 });
 
-test("the reader never throws, whatever a file contains", async () => {
+test("reading an item file never throws, whatever random bytes the file contains", async () => {
   const part = fc.constantFrom(
     ...[..."\u0000\"';,\t\r\n 1,.-E+#=€é"],
     "name",
@@ -207,7 +207,7 @@ test("rows that span chunk boundaries in a large file are read completely", asyn
   assert.ok(read1.every((row, i) => "name" in row && row.name === `Ä "${i}" second`));
 });
 
-test("texts that look like formulas are neutralized, and every text survives a round trip", () => {
+test("exported text that looks like a formula gets an apostrophe, and an import restores the original text", () => {
   assert.equal(neutralizeFormulas("=1+1;-2"), "'=1+1;'-2");
   const characters = fc.constantFrom(..."'=+-@; ab");
   fc.assert(
@@ -236,7 +236,7 @@ test("long descriptions are shortened and line breaks removed, with a warning", 
   assert.match(await problemIn(`name\n"${"a".repeat(5_000_000)}"\n`), /^2: A quotation mark/);
 });
 
-test("a `product` column is read as the item name, unless the file has options or the user says otherwise", async () => {
+test("a `product` column is read as the item name, unless the file has options or --column maps it to the product", async () => {
   const first = async (file: string): Promise<unknown> => withoutLines(await read(file))[0];
   const options = [{ name: "size", value: "42" }];
   assert.deepEqual(await first("Product\nAir\n"), { name: "Air" });
@@ -256,7 +256,7 @@ test("a `product` column is read as the item name, unless the file has options o
   });
 });
 
-test("an item's rows for several locations are merged, but shelf labels are not treated as locations", async () => {
+test("an item's rows for several locations are merged, but the location column is ignored if no item repeats and the market has no locations", async () => {
   const file = "name,price,location,quantity\nA,1,north,2\nB,1,,3\n";
   assert.deepEqual(withoutLines(await read(`${file}a,,Default,4\nA,1,south,0\n`))[0], {
     ...{ name: "A", priceMinor: 100, quantity: 4 },

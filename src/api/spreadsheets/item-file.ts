@@ -1,9 +1,9 @@
 /**
- * Reads a file of items as people and shops save it. Every row becomes the values that it gives, or a problem that names
- * the cause. Nothing here knows the market's items.
+ * Reads an item import file, whether written by hand or exported by a shop platform. Each row becomes the values for
+ * one item, or an error that names the cause. This module does not look at the market's existing items.
  *
- * The file is read several times: first for what depends on all rows, such as the decimal mark, then row by row. Only
- * files with a row for each location are kept in memory as rows.
+ * The file is read in several passes: first for whatever depends on all rows, such as the decimal mark, then row by
+ * row. The parsed rows are kept in memory only if the file has one row per item and location.
  */
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import { foldName } from "../../market/values/names.ts";
@@ -38,12 +38,15 @@ export interface ItemFileOptions extends TableOptions {
   readonly decimals: number;
   /** Whether the market has other locations than `default`. */
   readonly hasLocations?: boolean;
-  /** The market's rules are older than shipping, so what a shop's file says about it is not read. */
+  /**
+   * Set if the market's rules version does not support shipping yet. The shipping column of a shop platform's export is
+   * then ignored.
+   */
   readonly lacksShipping?: boolean;
   /** Settings that the user gave to override detection. */
   readonly decimalMark?: DecimalMark;
   readonly location?: string;
-  /** Replacement titles for the file's names and products, keyed by `nameKey`. */
+  /** Item and product titles to substitute while the file is read, keyed by the `nameKey` of the title in the file. */
   readonly formerTitles?: ReadonlyMap<string, string>;
 }
 
@@ -55,17 +58,23 @@ export interface ItemFile {
   readonly encoding: string;
   /** A word from the file that lets a person check a guessed encoding. Undefined if the encoding was not guessed. */
   readonly example: string | undefined;
-  /** The heading of each column that the file has. */
+  /** Maps each item field that the file supplies to its column's heading. */
   readonly columns: ReadonlyMap<ItemColumn, string>;
-  /** The locations that have a column of their own. */
+  /** The locations that have their own quantity column in the file. */
   readonly stores: TableHeader["stores"];
-  /** What the quantities at a location mean. */
+  /** Tells whether the file's quantities at a location are units on hand or available units. */
   readonly meaningAt: (location: string) => QuantityMeaning;
-  /** Whether the names in the column `location` are certainly meant as locations, also if the market lacks them. */
+  /**
+   * Whether the names in the column `location` are certainly stock locations, so that the import may create those that
+   * the market lacks.
+   */
   readonly addsLocations: boolean;
   /** The headings that were ignored. Valid only after all rows have been read. */
   ignoredColumns(): readonly string[];
-  /** The unread headings of a plain table, any of which may tell variants apart. */
+  /**
+   * The ignored headings of a generic table (not a shop platform's export). Any of them may be an option, such as a
+   * size, that distinguishes variants.
+   */
   readonly possibleOptions: readonly string[];
   /** Whether the quantities are only 0 and 1, and may mean no and yes. */
   readonly mayBeYesNo: boolean;
@@ -73,15 +82,24 @@ export interface ItemFile {
   readonly doubts: readonly string[];
   /** Collects warnings while the rows are read. */
   readonly notes: FileNotes;
-  /** The skus are under a heading such as `Product ID`. Another system may have given the same ids to other items. */
+  /**
+   * Set if the skus come from a column such as `Product ID`. Another system may have given the same ids to different
+   * items.
+   */
   readonly hasMereIds: boolean;
-  /** Whether the quantities may be totals over all locations, as in a shop's product file for which no location was given. */
+  /**
+   * Whether the quantities may be totals over all locations, as in a shop platform's product export when the user named
+   * no location.
+   */
   readonly mayHaveTotals: boolean;
   /** Yields the file's rows. They can be iterated only once. */
   rows(): PausableIterable<FileRow>;
 }
 
-/** `pause` is awaited between parts of the file, so that a large one does not keep the process from other work. */
+/**
+ * Detects a file's format and columns, and prepares its rows for reading. `pause` is awaited between parts of the file,
+ * so that a large file does not block the event loop.
+ */
 export async function openItemFile(
   file: Uint8Array,
   options: ItemFileOptions,
@@ -210,7 +228,7 @@ function quantityMeanings(
   return (location) => byStore.get(nameKey(location)) ?? main;
 }
 
-/** Whether an item has several rows, which suggests that there is one for each location. */
+/** Whether some item appears in several rows, which suggests that the file has one row per item and location. */
 async function repeatsItems(
   records: PausableIterable<TableRecord>,
   { columns }: TableHeader,
@@ -230,7 +248,10 @@ async function repeatsItems(
   return repeats;
 }
 
-/** In many lists, `Location` is the shelf. Locations can never be removed, so none is added on a guess. */
+/**
+ * Drops the `Location` column, with a warning, because in many lists it names a shelf. A market's locations can never
+ * be removed, so none is created on a guess.
+ */
 function withoutShelves(header: TableHeader): TableHeader {
   const columns = new Map(header.columns);
   const heading = header.headings[columns.get("location") ?? -1];

@@ -1,4 +1,4 @@
-/** Builds names that a market accepts from a file's titles, options and codes. */
+/** Builds valid item names from the titles, options and codes in an imported file. */
 import { cleanName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { Note } from "./cells/file-notes.ts";
@@ -11,10 +11,10 @@ import { withoutNumberMarker } from "./xlsx/workbook-cells.ts";
 
 const { nameCodePoints, optionsPerItem } = requestLimits;
 
-/** This many characters of a text are searched for its first words. */
+/** Only this many characters at the start of a long cell are processed to produce an item's name or title. */
 export const scannedCharactersMax = 8_000;
 
-/** Maximum number of code points kept of the suffix that follows a shortened name. */
+/** When a name is shortened, at most this many code points of its suffix are kept. */
 const suffixCodePointsMax = 80;
 
 export const ignoreNote: Note = () => {};
@@ -37,7 +37,10 @@ export const withCode = (name: string, code: string, note = ignoreNote): string 
 export const storedName = (text: string): string =>
   restoreFormulas(shortenText(tidyText(text))).normalize("NFC");
 
-/** The item's possible names: one if it is the first row with its title, and another if an earlier row has that title. */
+/**
+ * Returns the two names that an imported item may get: `plain` if it is the first row with its title, and `coded`, with
+ * its id appended, if an earlier row has that title.
+ */
 export function possibleNames(
   { id, hint = id, variant }: ShopItem,
   cells: ColumnCells,

@@ -29,7 +29,10 @@ export class LocationRows {
   }
 }
 
-/** Merges two rows. If they conflict, returns the end of an error message. */
+/**
+ * Merges two rows of the same item. If they conflict, it returns a phrase for the error message, such as "differs in
+ * the name".
+ */
 function join(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
   const {
     line: _,

@@ -35,13 +35,13 @@ const tables: Readonly<Record<string, readonly [file: string, rows: readonly str
 };
 
 for (const [what, [file, rows, warning]] of Object.entries(tables))
-  test(`a plain table is read with a warning: ${what}`, async () => {
+  test(`a generic table is adjusted to fit the market, with a warning, if it has: ${what}`, async () => {
     const read = await readFile(file);
     assert.deepEqual(read.rows, rows);
     assert.match(read.warnings.join("\n"), warning);
   });
 
-test("rows that are not variants keep their names", async () => {
+test("a row that names a parent keeps its own name if the parent has a price, and so is an item itself", async () => {
   const { rows, warnings } = await readFile("name,sku,parent,size,price\nTop,T,,,5\nSmall top,T1,T,S,5");
   assert.deepEqual([rows, warnings], [["Top [T] 500", "Small top [T1] 500"], []]);
 });

@@ -1,6 +1,7 @@
 /**
- * Fits the rows of a table of unknown origin to a market, with a warning for each change. A name is changed only if the
- * market could not take it, and never depends on the order of the rows.
+ * Adjusts the rows of a generic table (one that is not a known shop platform's export) so that a market accepts them,
+ * with a warning for each change. A name is changed only if the market would refuse it, and the new name never depends
+ * on the sequence of the rows.
  */
 
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -29,7 +30,7 @@ const keyOf = (name: string): string => shortenText(nameKey(toSingleLine(name)))
 export class PlainRows {
   readonly #header: TableHeader;
   readonly layout: TableLayout;
-  /** Whether the file is a market's export, whose rows need no adjustment. */
+  /** Whether the file is Bazaar's own export, whose rows need no adjustment. */
   readonly #isExport: boolean;
   readonly #names = new Map<string, { sku: string; readonly label: string; hasSeveralSkus: boolean }>();
   readonly #parents = new Set<string>();
@@ -42,7 +43,10 @@ export class PlainRows {
     this.#isExport = header.columns.has("exported");
   }
 
-  /** Must be called for all records before the first is read. */
+  /**
+   * The first pass: collects the names and parents in a record. Must be called for all records before the first call of
+   * `read`.
+   */
   survey(record: readonly string[], { name, sku = "", price }: ColumnCells): void {
     if (name === undefined || this.#isExport || this.#names.size > requestLimits.itemsMax) return;
     const row = this.#row(record);
@@ -62,7 +66,9 @@ export class PlainRows {
     this.#hasVariants ||= label !== first.label;
   }
 
-  /** Returns a shop format to read the table with, if some rows make sense only as variants of others. */
+  /**
+   * If some rows make sense only as variants of other rows, returns a shop format with which to read the table instead.
+   */
   asShop(): ShopHeader | undefined {
     const hasVariants = this.#hasVariants || [...this.#parents].some((key) => this.#priceless.has(key));
     return hasVariants && !this.#header.columns.has("product") ? this.layout.shop : undefined;
@@ -73,7 +79,7 @@ export class PlainRows {
     if (this.#isExport) return { ...given, cells };
     const { name, sku, title = "" } = cells;
     let identity: RowCells["identity"] = {};
-    // A much longer name suggests a missing quotation mark, and is refused.
+    // A name above `textCharactersMax` is not shortened. It suggests a missing quotation mark, and is refused later.
     if (name && name.length <= textCharactersMax) {
       if (sku && this.#names.get(keyOf(name))?.hasSeveralSkus) {
         note("Rows with different skus have this name, so the sku is added to it.");

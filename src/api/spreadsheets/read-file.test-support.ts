@@ -1,4 +1,4 @@
-/** Reads a file of items into a form that tests can compare at a glance. */
+/** Reads an item import file into short strings that tests can compare at a glance. */
 
 import { writePairs } from "./cells/pair-list.ts";
 import { endOfTurn } from "./data-records.ts";

@@ -198,19 +198,19 @@ const cases: Readonly<Record<string, Case>> = {
 };
 
 for (const [name, { format, file, options, rows, warnings = [] }] of Object.entries(cases))
-  test(`a shop's file is recognised and read: ${name}`, async () => {
+  test(`a shop platform's export is recognised, and gives the expected items and warnings: ${name}`, async () => {
     const read = await readFile(file.join("\r\n"), options);
     assert.deepEqual([read.format, read.rows], [format, rows]);
     assert.equal(read.warnings.length, warnings.length, read.warnings.join("\n"));
     for (const [i, warning] of warnings.entries()) assert.match(read.warnings[i] ?? "", warning);
   });
 
-test("the user is asked to choose between prices with and without tax", async () => {
+test("a PrestaShop file with prices both with and without tax gives an error that asks the user to choose one", async () => {
   const { rows } = await readFile(prestaShopList.join("\n"));
   assert.match(rows.join(), /^1: Both "Price \(tax excl.\)" .* --column price="Price \(tax incl.\)"/);
 });
 
-test("a file is read as a plain table if it only resembles a shop's, or if the user chooses another name column", async () => {
+test("a file is read as a generic table if it only resembles a shop platform's export, or if the user picks another name column", async () => {
   const books = await readFile("Name,Type,Regular price,Published\nEmma,novel,9,1815\n");
   assert.deepEqual([books.format, books.rows], [undefined, ["Emma 900"]]);
   const drill = await readFile("SKU,Name,Type,Regular price,Parent\nD,Drill,variable speed,9,Tools\n");

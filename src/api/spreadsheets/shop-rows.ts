@@ -1,6 +1,6 @@
 /**
- * Turns the records of a shop's file into the cells of items. Shops allow what a market does not: long names, names of
- * digits, and two items with the same name or sku. Such texts are changed, and the change is reported.
+ * Converts the records of a shop platform's export to item cells. Such platforms allow things that a market does not:
+ * long names, names of only digits, and two items with the same name or sku. Those texts are changed, with a warning.
  */
 import { foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -48,13 +48,13 @@ class UniqueNames {
     const isDigits = /^\d+$/.test(name);
     if (hint === "" || (this.#owners.get(key) === owner && !isDigits)) return name;
     note(
-      `The name ${isDigits ? "has only digits" : "is also that of an earlier row"}, so a code is added to it.`,
+      `The name ${isDigits ? "has only digits" : "is also used by an earlier row"}, so a code is added to it.`,
     );
     return withCode(name, hint, note);
   }
 }
 
-/** A row of a plain table is known by its own name, or else by that of its product. */
+/** Identifies the variant in a row of a generic table: by the row's own name, or else by its product's name. */
 function variantOf(
   { variant, options = [], beside }: ShopItem,
   { name }: ColumnCells,
@@ -66,7 +66,7 @@ function variantOf(
 }
 
 export class ShopRows {
-  /** The indexes of the columns that the format has looked at. */
+  /** The indexes of the columns that the shop format's reader has accessed. They are not reported as ignored. */
   readonly placesRead = new Set<number>();
   readonly sources: FileSources;
   readonly #shop: ShopHeader;
@@ -74,12 +74,12 @@ export class ShopRows {
   readonly #values: readonly (readonly [keyof ColumnCells, NonNullable<ShopFormat["values"]>["name"]])[];
   readonly #committed: readonly string[];
   readonly #reader: ShopReader;
-  /** A reader may remember the row above, so each pass has its own. */
+  /** A second reader, for the `addSource` pass. A reader may remember the previous row, so passes cannot share one. */
   readonly #sourceReader: ShopReader;
   readonly #products = new UniqueNames();
   readonly #items = new UniqueNames();
   readonly #skuOwners = new Map<string, string>();
-  /** Variants repeat the description of their product. */
+  /** Caches the last description that was converted from HTML, because variants repeat their product's description. */
   #description = { html: "", text: "" };
 
   constructor(header: TableHeader, shop: ShopHeader, named: NamedColumns) {
@@ -95,14 +95,20 @@ export class ShopRows {
     this.#sourceReader = shop.format.open();
   }
 
-  /** Must be called for all records before the first is read. */
+  /**
+   * The first pass: lets the format's readers see a record. Must be called for all records before the first call of
+   * `read`.
+   */
   survey(record: readonly string[], cells: ColumnCells): void {
     const row = this.#row(record);
     const own = this.#translate(record, cells, ignoreNote);
     for (const reader of [this.#reader, this.#sourceReader]) reader.survey?.(row, own);
   }
 
-  /** Must be called for all records after the survey, and before the first is read. */
+  /**
+   * The second pass: records the identity of a record's item. Must be called for all records after `survey`, and before
+   * the first call of `read`.
+   */
   addSource(record: readonly string[], cells: ColumnCells): void {
     const row = this.#row(record);
     const own = this.#translate(record, cells, ignoreNote);
@@ -110,7 +116,7 @@ export class ShopRows {
     if (typeof item !== "string") this.sources.add(item, { ...own, ...item.cells });
   }
 
-  /** Returns the item's cells, or why the record is skipped. */
+  /** Returns the cells of the record's item, or the reason why the record is skipped. */
   read(record: readonly string[], given: RowCells, note: Note): RowCells | string {
     const { format } = this.#shop;
     const row = this.#row(record);
@@ -164,16 +170,19 @@ export class ShopRows {
     return Object.assign(cells, restrictedCells(record, this.#restrictions, note));
   }
 
-  /** Gives the cells their final name, sku and links. Returns what they would be if an earlier row had the name. */
+  /**
+   * Writes the item's final name, sku, product and components into `cells`. Returns the names that the item would get
+   * if an earlier row had the same name.
+   */
   #name(cells: ColumnCells, item: ShopItem, note: Note): CodedNames | undefined {
     const { id: given, hint = given, variant, pool } = item;
     const id = given || cells.sku || "";
     if (cells.sku && (this.#skuOwners.get(cells.sku) ?? id) !== id) {
-      note("The sku is also that of an earlier row, so this item gets none.");
+      note("The sku is also used by an earlier row, so this item gets no sku.");
       cells.sku = "";
     }
     if ([...(cells.sku ?? "")].length > requestLimits.skuCodePoints) {
-      note("The sku is too long, so this item gets none.");
+      note("The sku is too long, so this item gets no sku.");
       cells.sku = "";
     }
     if (cells.sku) this.#skuOwners.set(cells.sku, id);
@@ -190,7 +199,9 @@ export class ShopRows {
     return name === "" || code === "" ? undefined : { name: withCode(name, code, ignoreNote) };
   }
 
-  /** Gives the cells their product and options. Returns the name that follows from them. */
+  /**
+   * Writes a variant's product and options into `cells`. Returns the variant's default name, which is built from both.
+   */
   #variant(
     cells: ColumnCells,
     { productId, product: given, options: all, label }: NonNullable<ShopItem["variant"]>,

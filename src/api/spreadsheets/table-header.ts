@@ -1,4 +1,4 @@
-/** Finds the row of column names, which may stand below a title, and what separates the cells. */
+/** Finds a table's heading row, which may come after a title, and the character that separates its cells. */
 
 import { type FileProblem, offeredHeadings } from "./cells/file-problem.ts";
 import { readRecords } from "./cells/table-records.ts";
@@ -12,19 +12,22 @@ import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
 
 export interface TableHeader extends ColumnChoice {
   readonly separator: string;
-  /** The line of the column names. */
+  /** The line number of the heading row. */
   readonly line: number;
   /** All column names, as they are written. */
   readonly headings: readonly string[];
-  /** The columns that have the quantities of one location. */
+  /** The per-location quantity columns, each with its location, index and heading. */
   readonly stores: readonly (FileLocation & { readonly place: number; readonly heading: string })[];
   readonly shop: ShopHeader | undefined;
   readonly restrictions: readonly Restriction[];
-  /** The heading that the user has named as `options`, if it has the values of one option. Empty: the user has named none. */
+  /**
+   * The heading that the user chose with `--column options=`, if its column has the bare values of one option, such as
+   * `XL`. An empty string means that the user chose no column.
+   */
   readonly namedOption: string | undefined;
 }
 
-/** The possible separators. If several would do, the first is preferred. */
+/** The possible cell separators. If several fit a file equally well, the first in this list is chosen. */
 const separators = [",", ";", "\t", "|"] as const;
 
 /** The header is searched for in this many records, which leaves room for a title and notes above the table. */
@@ -34,9 +37,9 @@ const headerSearchRecords = 50;
 const sampleRows = 500;
 
 /**
- * The header is the first row that has the headings of a shop's format, or else names the most columns. `start`: the
- * beginning of the file's text, with at least its header. `currency`: the market's currency. `known`: the separator, if
- * it is certain.
+ * Finds the heading row: the first row that matches a shop platform's format, or else the row that names the most item
+ * fields. `start` is the beginning of the file's text, and must include that row. `currency` is the market's currency.
+ * `known` is the cell separator, if it is certain.
  */
 export function findHeader(
   start: string,
@@ -45,7 +48,7 @@ export function findHeader(
   known?: string,
 ): TableHeader | FileProblem {
   const meaningOf = headingMeanings(currency);
-  // Excel reads the separator from such a line, and some programs write one.
+  // Some programs begin a file with a line such as `sep=;`, from which Excel reads the separator.
   const told = known ?? /^\s*"?sep=(.)"?\s*(?:\r|\n|$)/i.exec(start)?.[1];
   let best: Pick<TableHeader, "separator" | "line" | "headings"> | undefined;
   let most = 0;
@@ -66,7 +69,7 @@ export function findHeader(
   }
   if (best === undefined)
     return {
-      problem: `No row has column names. The first row should have names such as name, sku, price and quantity, one in each cell. If it has others, say which is which, as in ${columnFlag("name")}.`,
+      problem: `No row has column names. The first row should have names such as name, sku, price and quantity, one in each cell. If the file uses other headings, map them to fields, as in ${columnFlag("name")}.`,
       headings: offeredHeadings(widest),
     };
   const { separator, line, headings } = best;
@@ -74,7 +77,7 @@ export function findHeader(
   for (const row of readRecords([start], separator))
     if (row.line > line && rows.push(row.cells) === sampleRows) break;
   const shop = shopOf(headings, named);
-  // A named column of quantities replaces those of the stores.
+  // If the user named a quantity column, the per-location quantity columns are ignored.
   const stores = named.has("quantity") ? [] : storeColumns(headings, shop);
   const meanings = headings.map(meaningOf);
   for (const { place } of stores) meanings[place] = undefined;
@@ -94,8 +97,8 @@ export function findHeader(
 }
 
 /**
- * Recognises a shop's format. If the user chose another name column, the file is read as a plain table, because variant
- * names depend on the shop's column.
+ * Recognises a shop platform's format by its headings. If the user chose a different name column, the file is read as a
+ * generic table instead, because variant names are built from the platform's own name column.
  */
 function shopOf(headings: readonly string[], named: NamedColumns): ShopHeader | undefined {
   const shop = recognizeShop(headings);

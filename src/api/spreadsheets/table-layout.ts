@@ -1,4 +1,4 @@
-/** How tables of unknown origin list variants. */
+/** Describes how generic tables, which are not a known shop platform's export, list product variants. */
 import { formatOf, numberedHeadings } from "./shops/described-shops.ts";
 import type { RowLayout } from "./shops/row-layout.ts";
 import { type ShopHeader, shopHeader } from "./shops/shop-header.ts";
@@ -17,7 +17,7 @@ const usualOptions = [
   ...optionColumns("Variant Variation Size Color Colour Variante Größe Farbe Taille Couleur"),
 ];
 
-/** Size and colour in more languages. `--column options=` leaves them out. */
+/** The headings for size and colour in further languages. An empty `--column options=` turns their recognition off. */
 const otherOptions = optionColumns(
   "Talla Tamaño Taglia Misura Tamanho Maat Grösse Groesse Pointure Storlek Størrelse Koko Rozmiar Velikost",
   "Méret Mărime Beden Ukuran Μέγεθος Размер Розмір サイズ 尺码 사이즈",

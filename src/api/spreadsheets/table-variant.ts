@@ -1,4 +1,6 @@
-/** Identifies a row of a plain table that has columns such as `Size`, by its own cells alone. */
+/**
+ * Gives a row of a generic table with option columns, such as `Size`, an identity that depends only on its own cells.
+ */
 import type { ItemSource } from "../../features/imports/sources.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { shortenText } from "./cells/fitted-text.ts";
@@ -9,18 +11,24 @@ import { possibleNames, storedName, tidyText } from "./item-names.ts";
 
 export const tableSystem = "table";
 
-/** Short digests of the names and values. Markets store them, so they must never change. */
+/**
+ * Hashes each option's name and value to short digests. Markets store these digests, so the algorithm must never
+ * change.
+ */
 export const optionDigests = (options: readonly Pair[]): readonly Pair[] =>
   options.map(({ name, value }) => ({
     name: digest([name]).slice(0, 4),
     value: digest([value]).slice(0, 8),
   }));
 
-/** The `optionDigests` in the source of an item that a plain table added. */
+/** Extracts the `optionDigests` from the stored source of an item that was imported from a generic table. */
 export const storedOptions = ({ variant }: ItemSource): readonly Pair[] =>
   Array.from(variant.matchAll(/(.{4})(.{8})/g), ([, name = "", value = ""]) => ({ name, value }));
 
-/** `handle` is empty if the table has none. */
+/**
+ * Builds the identity and possible names of a variant in a generic table. `handle` is empty if the table has no such
+ * column.
+ */
 export function tableVariant(product: string, given: readonly Pair[], handle: string): TableVariant {
   const name = storedName(product);
   const options = given.slice(0, requestLimits.optionsPerItem).map((option) => ({

@@ -92,7 +92,7 @@ describe("a failover", () => {
     const far = call(`${world.url}/orders/0?consistency=stale&atLeast=1000000`);
     assert.deepEqual([(await none).status, (await none).body.error?.reason], [503, "unavailable"]);
     assert.equal((await far).status, 503);
-    assert.match((await far).body.error?.message ?? "", /position 1000000 .* not be reached yet/);
+    assert.match((await far).body.error?.message ?? "", /position 1000000 .* not have reached it yet/);
     for (const id of [1, 2, 3]) replica(id).empty = false;
   });
 

@@ -12,9 +12,9 @@ import type { Query, ReadRequest } from "./read-request.ts";
 
 export interface ReadHost {
   readonly applied: {
-    /** The position of the state that queries read. */
+    /** The log position of the state that queries read. */
     readonly position: Position;
-    /** See `PositionWaiters.whenPosition`. */
+    /** Resolves once the applied state has reached this log position; see `PositionWaiters.whenPosition`. */
     whenPosition(position: Position): Promise<void>;
   };
   /**
@@ -26,15 +26,15 @@ export interface ReadHost {
 }
 
 /**
- * Runs a query on the host's current state. Returns its page, or for a list the task that finds it. Rejects with
- * `OperatingFailure` if the host cannot answer.
+ * Runs a query on the current state of a replica or catalog. Returns the result page or, for a list query, a task that
+ * computes the page in time slices. Rejects with `OperatingFailure` if the process cannot answer.
  */
 export type RunQuery<Host> = (host: Host, query: Query) => Page | Promise<Page> | ListTask;
 
 /**
- * Answers the read requests of one frame. All requests for the latest state share one read point. While this process
- * has no market yet (it has just started, or is copying a state), every request fails: an empty result would be
- * wrong.
+ * Answers the read requests of one network frame. All linearizable requests in the frame share one call of `readPoint`.
+ * While this process has no market yet (it has just started, or is copying a state), every request fails, because an
+ * empty result would be wrong.
  */
 export function answerReads<Host extends ReadHost>(
   host: Host,
@@ -81,7 +81,10 @@ export function refuseReads(requester: Requester, requests: readonly ReadRequest
     requester.reply({ kind: "failed", correlationId, code: "unavailable" });
 }
 
-/** Reports an operating failure to the requester. Any other error is a broken invariant and must end the process. */
+/**
+ * Returns an error handler that fails these requests if the error is an `OperatingFailure`. Any other error is a broken
+ * invariant, and is rethrown to end the process.
+ */
 function failureReporter(requester: Requester, requests: readonly ReadRequest[]): (error: unknown) => void {
   return (error) => {
     if (!(error instanceof OperatingFailure)) throw error;

@@ -9,7 +9,7 @@ import { createRequester, splitIntoFrames } from "./frame-batcher.ts";
 
 const frameBytesMax = 1024 * 1024;
 
-test("a list is split into runs that fit into a frame, in order and complete; a larger item gets its own run", () => {
+test("splitIntoFrames packs all messages into frames in order, and gives an oversized message a frame of its own", () => {
   fc.assert(
     fc.property(fc.array(fc.nat(frameBytesMax * 2), { maxLength: 40 }), (sizes) => {
       const runs = [...splitIntoFrames(sizes, (size) => size)];
@@ -52,7 +52,7 @@ const rows = (correlationId: number, bytes: number): ReadReply => ({
   rows: new Uint8Array(bytes),
 });
 
-test("the answers of one turn are sent in one frame", async () => {
+test("read replies that are produced in the same event loop turn are sent in one frame", async () => {
   const { frames, connection } = connectionWith(9);
   const requester = createRequester(connection);
   requester.reply(rows(1, 3));
@@ -67,7 +67,7 @@ test("the answers of one turn are sent in one frame", async () => {
   );
 });
 
-test("a requester that does not read its answers is disconnected", async () => {
+test("a front-end that does not read its replies is disconnected once the send queue is full", async () => {
   const { frames, closedBy, connection } = connectionWith(1);
   const requester = createRequester(connection);
   for (let correlationId = 1; correlationId <= 3; correlationId++)

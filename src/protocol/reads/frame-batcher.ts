@@ -4,15 +4,24 @@ import type { Connection } from "../../lib/net/connection.ts";
 import type { Outgoing } from "../../lib/net/frame.ts";
 import { type ReadReply, serviceFrames } from "../service.ts";
 
-/** A frame is closed at this size, because the replies of one turn can exceed the largest frame. */
+/**
+ * A new frame is started once the current one reaches this size, because the replies of one event loop turn can exceed
+ * the protocol's largest frame.
+ */
 const frameBytes = 1024 * 1024;
 /** Upper bound of the encoding overhead of one message in a frame. */
 const overheadBytes = 32;
 
-/** A requester with this many unsent bytes gets no further list until it has read some of them. */
+/**
+ * While a connection has more unsent bytes than this, its list queries are postponed until the peer has read some
+ * replies.
+ */
 const backlogBytes = 4 * 1024 * 1024;
 
-/** Splits a list into runs that each fit into one frame. An item larger than a frame gets a run of its own. */
+/**
+ * Splits a list of messages into consecutive groups that each fit into one frame. A message larger than a frame gets a
+ * group of its own.
+ */
 export function* splitIntoFrames<T>(
   list: readonly T[],
   sizeOf: (item: T) => number,
@@ -31,8 +40,8 @@ export function* splitIntoFrames<T>(
 }
 
 /**
- * Sends a frame to a peer that requested its content. A peer that does not read is disconnected. It reconnects and
- * requests again what it still needs.
+ * Sends a frame that the peer has requested. If the send queue is full because the peer does not read, the connection
+ * is closed. The peer then reconnects, and requests again what it still needs.
  */
 export function sendOrDisconnect<T>(connection: Connection, frame: Outgoing<T>, value: T): void {
   if (connection.closed || connection.send(frame, value)) return;
@@ -51,7 +60,10 @@ export class FrameBatcher<T> {
     this.#sizeOf = sizeOf;
   }
 
-  /** Sends the message at the end of this turn, because most requests of one frame are answered in the same turn. */
+  /**
+   * Queues a message, to be sent at the end of this event loop turn. Most requests of one frame are answered in the
+   * same turn, so their replies share a frame.
+   */
   add(message: T): void {
     if (this.#messages.push(message) === 1) queueMicrotask(() => this.#flush());
   }
@@ -64,7 +76,7 @@ export class FrameBatcher<T> {
   }
 }
 
-/** Receives the replies to read requests. */
+/** The sender of read requests, as the process that answers them sees it. */
 export interface Requester {
   reply(reply: ReadReply): void;
   /** Whether the requester's connection is closed, so that replies are discarded. */

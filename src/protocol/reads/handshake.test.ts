@@ -10,7 +10,7 @@ import { acceptAfterHello } from "./handshake.ts";
 const longMs = 60_000;
 const laterFrame = 77;
 
-/** An accepted connection with a mocked clock, and a record of what its acceptor receives. */
+/** Creates an accepted connection with a mocked clock. `seen` records what the connection's handler receives. */
 function accepted(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const socket = new Socket();
@@ -32,7 +32,7 @@ function hello(cluster: string): ByteReader {
 
 const emptyBody = (): ByteReader => new ByteReader(new Uint8Array());
 
-test("a connection without a hello is closed after a timeout", async (t) => {
+test("a connection whose peer sends no handshake is closed after five seconds", async (t) => {
   const { socket } = accepted(t);
   t.mock.timers.tick(4_999);
   assert.equal(socket.destroyed, false);
@@ -41,7 +41,7 @@ test("a connection without a hello is closed after a timeout", async (t) => {
   await closed;
 });
 
-test("after the hello, all frames and the close go to the chosen acceptor, and the connection may be silent", (t) => {
+test("after the handshake, all frames and the close event go to the chosen handler, and the connection no longer times out", (t) => {
   const { socket, acceptor, seen } = accepted(t);
   acceptor.frame(helloFrame.kind, hello("c"));
   t.mock.timers.tick(longMs);
@@ -51,7 +51,7 @@ test("after the hello, all frames and the close go to the chosen acceptor, and t
   assert.deepEqual(seen, ["frontend-1", `frame ${laterFrame}`, "closed"]);
 });
 
-test("a frame before the hello is refused, and so is the hello of another cluster", (t) => {
+test("a frame that arrives before the handshake is refused, and so is a handshake from another cluster", (t) => {
   const { acceptor, seen } = accepted(t);
   assert.throws(() => acceptor.frame(laterFrame, emptyBody()), DecodeError);
   assert.throws(() => acceptor.frame(helloFrame.kind, hello("d")), DecodeError);

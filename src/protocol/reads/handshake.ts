@@ -4,12 +4,15 @@ import type { Connection } from "../../lib/net/connection.ts";
 import type { Acceptor } from "../../lib/net/listener.ts";
 import { type Hello, helloFrame, readHello } from "../hello.ts";
 
-/** A peer sends its hello immediately after connecting. A silent connection is closed after this time. */
+/**
+ * A peer sends its handshake frame (hello) immediately after connecting. A connection without one is closed after this
+ * time.
+ */
 const helloWithinMs = 5_000;
 
 /**
- * Waits for the hello, then passes all further frames to the acceptor that `accept` returns. `accept` throws
- * `DecodeError` for a peer that this process does not serve.
+ * Waits for the peer's handshake frame (hello), then passes all further frames to the handler that `accept` returns.
+ * `accept` throws `DecodeError` for a peer that this process does not serve.
  */
 export function acceptAfterHello(
   connection: Connection,

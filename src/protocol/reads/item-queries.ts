@@ -17,7 +17,10 @@ import type { ListTask } from "./list-queue.ts";
 import { emptyPage, encodeRow, encodeRows, type Page, type WriteRow } from "./pages.ts";
 import type { ItemQuery } from "./read-request.ts";
 
-/** `current` returns the present item table. `rowOf` gives an item's stored row. */
+/**
+ * Runs an item query, and returns its page, or a task for list queries. `current` returns the present item table, and
+ * `rowOf` gives an item's stored row.
+ */
 export function queryItems<I extends RankedItem>(
   current: () => ItemTable<I>,
   rowOf: (item: I) => ItemRow,
@@ -54,7 +57,10 @@ export function queryItems<I extends RankedItem>(
   }
 }
 
-/** A task that lists items. Its page shows a single state, because all rows are encoded in the turn in which the search ends. */
+/**
+ * Creates a task that lists items by id. Its page shows one consistent state, because all rows are encoded in the event
+ * loop turn in which the search ends.
+ */
 function listTask<I extends NamedItem>(
   current: () => ItemTable<I>,
   write: WriteRow<I>,
@@ -70,7 +76,10 @@ function listTask<I extends NamedItem>(
   };
 }
 
-/** Creates a task that ranks items. Unlike a list by id, its page may show items as they were at different moments. */
+/**
+ * Creates a task that lists items sorted by name, stock or sales. Unlike a list by id, its page may show items as they
+ * were at different moments.
+ */
 function rankingTask<I extends RankedItem>(
   current: () => ItemTable<I>,
   write: WriteRow<I>,

@@ -12,7 +12,10 @@ import type { Query } from "./read-request.ts";
 const sliceMs = 4;
 const pauseMs = 6;
 
-/** A queue whose clock advances only while a task runs, by the task's stated duration. */
+/**
+ * Creates a `ListQueue` with a fake clock. `takes` makes a task that advances the clock by its stated duration, and
+ * `pass` advances the clock directly.
+ */
 function queueAt(t: TestContext) {
   t.mock.timers.enable({ apis: ["setImmediate", "setTimeout"] });
   let nowMs = 0;
@@ -74,7 +77,7 @@ test("list queries run in time slices with pauses in between, and a long query y
   assert.deepEqual(requester.answers, ["0 7", "2 8", "1 8"]);
 });
 
-test("beyond the limit a list is refused at once, and closing the queue refuses all that wait", (t) => {
+test("a full queue refuses a list query at once, and closing the queue refuses all queued queries", (t) => {
   const { lists, pieces, takes, pass } = queueAt(t);
   const requester = new FakeRequester();
   const add = (correlationId: number): void =>
@@ -95,7 +98,7 @@ test("beyond the limit a list is refused at once, and closing the queue refuses 
   assert.deepEqual(pieces, []);
 });
 
-test("a list that nobody waits for any more is not started", (t) => {
+test("a queued list query is not started if its requester has disconnected or its deadline has passed", (t) => {
   const { lists, pieces, takes, pass } = queueAt(t);
   const gone = new FakeRequester();
   const late = new FakeRequester();
@@ -116,7 +119,7 @@ test("a list that nobody waits for any more is not started", (t) => {
   assert.deepEqual([gone.answers, late.answers], [[], ["2 unavailable"]]);
 });
 
-test("a requester that does not read its lists gets no more of them, and delays nobody", (t) => {
+test("the list queries of a requester with unread replies are postponed, while other requesters are served", (t) => {
   const { lists, pieces, takes, pass } = queueAt(t);
   const behind = new FakeRequester();
   behind.isBacklogged = true;
@@ -136,7 +139,7 @@ test("a requester that does not read its lists gets no more of them, and delays 
   assert.deepEqual(pieces, ["second", "first"]);
 });
 
-test("lookups and position requests are answered at once, however many lists wait", (t) => {
+test("item lookups and position queries are answered at once, without waiting behind queued list queries", (t) => {
   const { lists, takes, pass } = queueAt(t);
   const requester = new FakeRequester();
   const host: ReadHost = {

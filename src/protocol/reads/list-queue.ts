@@ -1,7 +1,7 @@
 /**
- * Runs lists and searches round-robin in time slices of a few milliseconds. The event loop runs between two slices,
- * so heartbeats, changes and lookups of one item wait for one slice at most, however many lists are queued. Beyond
- * its bound the queue refuses further lists at once, and it drops lists that nobody waits for any more.
+ * Runs list queries and searches round-robin, in time slices of a few milliseconds. The event loop runs between slices,
+ * so heartbeats, writes and lookups of one item wait for at most one slice, however many queries are queued. A full
+ * queue refuses further queries at once, and queries that nobody waits for any more are dropped.
  */
 
 import type { Position } from "../../lib/units.ts";
@@ -10,7 +10,10 @@ import { orderTimes } from "../request-deadlines.ts";
 import type { Requester } from "./frame-batcher.ts";
 import type { Page } from "./pages.ts";
 
-/** Runs until it is done or `isTimeUp()` returns true. Returns the page at the current state, or `undefined` if work remains. */
+/**
+ * A resumable list query. It runs until it is done or `isTimeUp()` returns true. Returns the result page, or
+ * `undefined` if work remains.
+ */
 export type ListTask = (isTimeUp: () => boolean) => Page | undefined;
 
 export interface QueuedList {
@@ -19,7 +22,7 @@ export interface QueuedList {
   /** When the request arrived (monotonic milliseconds). */
   readonly receivedMs: number;
   readonly task: ListTask;
-  /** The position of the state that `task` reads. */
+  /** Returns the log position of the state that `task` reads. */
   readonly position: () => Position;
 }
 
@@ -31,9 +34,9 @@ export interface ListQueueOptions {
   readonly now?: () => number;
 }
 
-/** Maximum number of queued lists. Further ones are refused. */
+/** Maximum number of queued list queries. Further ones are refused. */
 export const listsMax = 1_000;
-/** How soon to check again when every requester has a backlog of unread answers. */
+/** How soon the queue checks again if all queued queries belong to requesters with a backlog of unread replies. */
 const backlogRetryMs = 10;
 
 export class ListQueue {
@@ -56,7 +59,9 @@ export class ListQueue {
     ];
   }
 
-  /** Queues a list, to be answered in a later turn of the event loop. A full queue answers `unavailable` at once. */
+  /**
+   * Queues a list query, to be answered in a later turn of the event loop. A full queue answers `unavailable` at once.
+   */
   add(list: QueuedList): void {
     if (this.#closed || this.#waiting.length >= listsMax) {
       this.#refuse(list);
@@ -66,7 +71,7 @@ export class ListQueue {
     this.#schedule(0);
   }
 
-  /** Every queued list is answered with `unavailable`. */
+  /** Closes the queue, and answers every queued query with `unavailable`. */
   close(): void {
     this.#closed = true;
     const waiting = this.#waiting;
@@ -85,7 +90,7 @@ export class ListQueue {
     else setTimeout(run, afterMs);
   }
 
-  /** Returns the delay until the next slice. */
+  /** Runs queued queries for one time slice. Returns the delay in milliseconds until the next slice. */
   #runSlice(): number {
     const startedMs = this.#now();
     const isTimeUp = (): boolean => this.#now() - startedMs >= this.#options.sliceMs;
@@ -107,7 +112,10 @@ export class ListQueue {
     return this.#options.pauseMs;
   }
 
-  /** Drops the lists that no front-end waits for any more, because the read deadline has passed or the connection is lost. */
+  /**
+   * Drops the queries that no front-end waits for any more, because the read deadline has passed or the connection is
+   * lost.
+   */
   #dropAbandoned(nowMs: number): void {
     this.#waiting = this.#waiting.filter((list) => {
       if (list.requester.isDisconnected) return false;

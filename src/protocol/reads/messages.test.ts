@@ -34,7 +34,10 @@ const notice = { term: term(7), leader: replicaId(3), leading: true };
 const page = { kind: "orders", item: "i", customer: "c", reference: "r", after: 1, before: 200 } as const;
 const service = serviceFrames;
 
-/** Processes of different versions work together during an upgrade, so these bytes must never change. */
+/**
+ * Sample messages with their expected encoding. Processes of different versions work together during an upgrade, so
+ * these bytes must never change.
+ */
 const samples: readonly Sample[] = [
   sample(
     service.submissions,
@@ -178,7 +181,7 @@ function bodyOf<T>({ write }: Pick<Frame<T>, "write">, value: T): Uint8Array {
   return body.finish();
 }
 
-/** Whether this body is accepted. Any error but a `DecodeError` fails the test. */
+/** Whether the frame's decoder accepts this body. Any error but a `DecodeError` fails the test. */
 function accepts({ kind, read }: Pick<Frame<unknown>, "kind" | "read">, body: Uint8Array): boolean {
   try {
     read(new ByteReader(body));
@@ -204,7 +207,7 @@ test("every message is encoded exactly as in released versions, and can be decod
   );
 });
 
-test("a hello is encoded as in released versions, and another cluster or version is refused", () => {
+test("the handshake frame is encoded as in released versions, and one from another cluster or protocol version is refused", () => {
   const hello = { cluster: "c", role: "copier", name: "order-1", id: 1, incarnation: 300 } as const;
   const body = bodyOf(helloFrame, hello);
   assert.equal(Buffer.from(body).toString("hex"), "03016306636f70696572076f726465722d3101ac02");
@@ -213,7 +216,7 @@ test("a hello is encoded as in released versions, and another cluster or version
   assert.throws(() => readHello(new ByteReader(Uint8Array.of(4, ...body.subarray(1))), "c"), DecodeError);
 });
 
-test("a received message is identified by its frame kind", () => {
+test("readMessage decodes a message by its frame kind, and refuses an unknown kind or trailing bytes", () => {
   assert.deepEqual(readMessage(copyRequests, 50, new ByteReader(Uint8Array.of(9))), {
     kind: "orders",
     cursor: 9,
@@ -222,7 +225,7 @@ test("a received message is identified by its frame kind", () => {
   assert.throws(() => readMessage(copyRequests, 50, new ByteReader(Uint8Array.of(9, 0))), DecodeError);
 });
 
-test("for any bytes, readers throw nothing but a DecodeError", () => {
+test("decoding random bytes as any message throws no error other than DecodeError", () => {
   const frames = samples.map(({ frame }) => frame);
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (noise) => {
@@ -256,7 +259,7 @@ const freshness = fc.oneof(
   fc.record({ kind: kind("at-least"), position: count }),
 );
 
-test("any batch of requests and replies survives a round trip", () => {
+test("random batches of requests and replies are unchanged after encoding and decoding", () => {
   const messages: readonly (readonly [Frame<unknown>, fc.Arbitrary<unknown>])[] = [
     [serviceFrames.submissions, fc.record({ ...correlationId, command: bytes })],
     [

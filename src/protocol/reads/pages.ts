@@ -1,8 +1,8 @@
-/** Pages of encoded rows, as an answer carries them: the row count, then each row. */
+/** Encodes the rows of a query's result as a page: the row count, then each row. */
 import { ByteWriter } from "../../lib/bytes.ts";
 import type { ReadReply } from "../service.ts";
 
-/** The rows of one answer, and whether more rows were found than fit into it. */
+/** The encoded rows of one query result. `more` says that further rows were found but did not fit. */
 export type Page = Pick<Extract<ReadReply, { kind: "rows" }>, "rows" | "more" | "next">;
 
 export type WriteRow<Row> = (writer: ByteWriter, row: Row) => void;
@@ -10,7 +10,7 @@ export type WriteRow<Row> = (writer: ByteWriter, row: Row) => void;
 /** Size limit of a page. The requester fetches the remaining rows with another request. */
 const pageBytes = 1024 * 1024;
 
-/** Reused for every page: each page is copied out of these buffers at its exact size. */
+/** Buffers that are reused for every page. Each page is copied out of them at its exact size. */
 const rowWriter = new ByteWriter(4_096);
 const pageWriter = new ByteWriter(4_096);
 
@@ -33,7 +33,7 @@ export function encodeRows<Row>(
   return { rows: pageWriter.copy(), more: count < rows.length };
 }
 
-/** Encodes a page of one row, by far the most frequent kind. */
+/** Encodes a page with a single row, which is by far the most frequent case. */
 export function encodeRow<Row>(row: Row, write: WriteRow<Row>): Page {
   pageWriter.reset();
   pageWriter.varint(1);

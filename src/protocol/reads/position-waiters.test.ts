@@ -5,7 +5,10 @@ import { position } from "../../lib/units.ts";
 import { orderTimes } from "../request-deadlines.ts";
 import { PositionWaiters } from "./position-waiters.ts";
 
-/** Waiters with a clock that the test advances, and a record of their outcomes in order. */
+/**
+ * Creates `PositionWaiters` at position `at`, with a clock that the test advances. `became` records how each wait
+ * ended.
+ */
 function waitersAt(t: TestContext, at: number) {
   t.mock.timers.enable({ apis: ["setInterval"] });
   let nowMs = 0;
@@ -26,7 +29,7 @@ function waitersAt(t: TestContext, at: number) {
   return { waiters, became, wait, pass };
 }
 
-test("waiters are woken when their position is reached or passed, not before", async (t) => {
+test("a wait for a log position resolves when that position is reached or passed, and not before", async (t) => {
   const { waiters, became, wait, pass } = waitersAt(t, 5);
   for (const until of [9, 5, 7, 8]) wait(until);
   await pass(0);
@@ -43,7 +46,7 @@ test("waiters are woken when their position is reached or passed, not before", a
   assert.equal(waiters.position, 1_000);
 });
 
-test("a waiter is rejected as unavailable after its deadline, and later ones keep waiting", async (t) => {
+test("a wait for a log position fails as unavailable at its deadline, while waits that began later continue", async (t) => {
   const { waiters, became, wait, pass } = waitersAt(t, 0);
   wait(1);
   await pass(orderTimes.readDeadlineMs - 100);
@@ -56,7 +59,7 @@ test("a waiter is rejected as unavailable after its deadline, and later ones kee
   assert.deepEqual(became, ["unavailable 1", "reached 2"]);
 });
 
-test("beyond the limit further waiters are rejected, and closing rejects all that wait", async (t) => {
+test("with 10,000 waits pending, a further wait for a position is rejected, and closing rejects all pending waits", async (t) => {
   const { waiters, became, wait, pass } = waitersAt(t, 0);
   for (let i = 0; i < 10_000; i++) wait(1);
   wait(2);
@@ -69,7 +72,7 @@ test("beyond the limit further waiters are rejected, and closing rejects all tha
   assert.equal(became.at(-1), "unavailable 3");
 });
 
-test("moving the position backwards fails an assertion", () => {
+test("moving the applied log position backwards fails an assertion", () => {
   const waiters = new PositionWaiters(position(2));
   assert.throws(() => waiters.advance(position(1)), AssertionError);
 });

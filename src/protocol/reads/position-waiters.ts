@@ -1,4 +1,7 @@
-/** Tracks how far a process has applied the market's history, and wakes those who wait for a later position. */
+/**
+ * Tracks the log position up to which a process has applied commands, and wakes the requests that wait for a later
+ * position.
+ */
 import { assert } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { Position } from "../../lib/units.ts";
@@ -11,20 +14,21 @@ interface Waiter {
   readonly reject: (failure: OperatingFailure) => void;
 }
 
-/** Maximum number of waiters. Further ones are refused. */
+/** Maximum number of requests that may wait for a log position. Further ones are refused. */
 const waitersMax = 10_000;
-/** How often expired waiters are looked for. */
+/** The interval at which waiting requests are checked for expired deadlines. */
 const sweepMs = 50;
 
 export class PositionWaiters {
-  /** Called whenever somebody begins to wait for a position. */
+  /** Called whenever a request begins to wait for a log position. */
   onWait: ((position: Position) => void) | undefined;
   readonly #now: () => number;
   #position: Position;
-  /** The waiters in order of arrival, which is also the order of their deadlines. */
+  /** The waiting requests, oldest first, and therefore sorted by deadline. */
   #waiters: Waiter[] = [];
   /**
-   * The lowest position that anybody waits for. Most calls of `advance` stay below it and need not search the list.
+   * The lowest position that any request waits for. Most calls of `advance` stay below it, and so need not scan
+   * `#waiters`.
    */
   #lowestTarget = Number.POSITIVE_INFINITY;
   #sweep: NodeJS.Timeout | undefined;
@@ -35,7 +39,7 @@ export class PositionWaiters {
     this.#now = now;
   }
 
-  /** The current position, which never decreases. */
+  /** The log position applied so far, which never decreases. */
   get position(): Position {
     return this.#position;
   }
@@ -45,7 +49,7 @@ export class PositionWaiters {
     return this.#waiters.length > 0;
   }
 
-  /** Sets the current position, which may skip any number of positions. */
+  /** Sets the applied log position, which may jump by any amount, and wakes the requests that waited for it. */
   advance(position: Position): void {
     assert(
       position >= this.#position,
@@ -79,7 +83,7 @@ export class PositionWaiters {
     return promise;
   }
 
-  /** No further position will be reached: every waiter is rejected with `unavailable`. */
+  /** Rejects every waiting request with `unavailable`, because no further position will be reached. */
   close(): void {
     this.#closed = true;
     const waiters = this.#waiters;

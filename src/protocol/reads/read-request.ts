@@ -27,9 +27,10 @@ import { hash } from "../../market/values/field-codecs.ts";
 import { protocolSince } from "../service.ts";
 
 /**
- * How new the state must be from which a read is answered. `latest`: linearizable, it includes every write
- * acknowledged before the request. `at-least`: it includes `position`; the replica waits for that. `stale`: any state
- * that this replica has.
+ * How recent the state that answers a read must be:
+ * - `latest`: it includes every write acknowledged before the request, so the read is linearizable.
+ * - `at-least`: it includes the log position `position`. The replica waits until it does.
+ * - `stale`: any state that the replica has.
  */
 const freshnessKinds = [
   member("kind", "latest", 0, {}),
@@ -44,26 +45,31 @@ const [optionalText, optionalCount] = [optionalWithMarker(string), optionalWithM
 const itemByName = member("kind", "item", 0, { item: string });
 const itemById = member("kind", "item", 1, { item: varint() });
 
-/** `product` needs version 7 of the rules. `isPublic`, which leaves out hidden items, needs version 9. */
+/**
+ * Item filters that later versions added. `product` needs rules version 7. `isPublic`, which leaves out hidden items,
+ * needs rules version 9.
+ */
 const laterFilters = { product: optional(1, string), isPublic: optional(2, constant(true)) };
 
 /** The queries about items, which both replicas and catalogs answer. */
 const itemQueries = [
-  /** This query returns no rows, only the position of the state. */
+  /** This query returns no rows, only the log position of the state. */
   member("kind", "position", 5, {}),
   {
     ...itemByName,
     other: { ...itemById, applies: ({ item }) => typeof item === "number" },
   } as Member<{ readonly kind: "item"; readonly item: string | number }>,
-  /** Items above the id `after` whose name or title contains `q`. */
+  /**
+   * Lists the items with an id above `after`, optionally only those of a `topic`, or whose name or title contains `q`.
+   */
   extendedMember(
     member("kind", "items", 2, { topic: optionalText, q: optionalText, after: varint(), limit: varint() }),
     50,
     laterFilters,
   ),
-  /** The item with this sku. Since version 2 of the rules. */
+  /** Looks up the item with this sku. Needs rules version 2. */
   member("kind", "sku", 6, { sku: string }),
-  /** All items that have one of these ids, names or skus. Since version 4 of the rules, like the next query. */
+  /** Finds all items that have one of these ids, names or skus. This query and `ranked-items` need rules version 4. */
   member("kind", "matching", 11, { ids: list(varint()), names: list(string), skus: list(string) }),
   extendedMember(
     member("kind", "ranked-items", 12, {
@@ -95,24 +101,24 @@ const orderFilter = {
   limit: varint(),
 };
 /**
- * How long the front-end waits for the reply. The field needs protocol version 2, and also signals that the front-end
- * understands `next`.
+ * A query field that says how long the front-end waits for the reply. It needs protocol version 2, and also signals
+ * that the front-end understands the reply's `next` cursor.
  */
 const withinMs = varint();
-/** The filter by time, in Unix milliseconds. Since version 4 of the rules. */
+/** Filters orders by time, in Unix milliseconds, and by status. Needs rules version 4. */
 const time = record("conditions", {
   since: optionalCount,
   until: optionalCount,
   status: optionalWithMarker(choice(["filled", "cancelled"])),
 });
 
-/** This filter needs version 9 of the rules. */
+/** Filters orders by search text and by shipping status. Needs rules version 9. */
 const search = record("a search", {
   q: optionalText,
   fulfillment: optionalWithMarker(list(choice(fulfillmentStates), 1)),
 });
 
-/** This filter needs version 10 of the rules. */
+/** Selects the orders that took units of an item, directly or through a bundle. Needs rules version 10. */
 const uses = record("a used item", { item: string, shippingMissed: optional(1, constant(true)) });
 
 const originalOrdersQuery = member("kind", "orders", 4, orderFilter);
@@ -123,7 +129,10 @@ type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
   readonly uses?: Described<typeof uses>;
 };
 
-/** The encodings of a query for a list of orders. They share one kind, so they are named by their codes. */
+/**
+ * The successive wire encodings of the query for a list of orders. They all have the kind `orders`, so each is named by
+ * its numeric code.
+ */
 const orderListEncodings = [
   originalOrdersQuery,
   member("kind", "orders", 7, { withinMs, ...orderFilter }),
@@ -140,7 +149,10 @@ const orderListEncodings = [
 
 const storeQueries = [
   member("kind", "order", 3, { number: varint() }),
-  /** Changes after a position. Since version 4 of the rules. The reply has `next`, unless there is no such item or order. */
+  /**
+   * Reads the change feed after a log position. Needs rules version 4. The reply has a `next` cursor, unless the item
+   * or order to filter by does not exist.
+   */
   extendedMember(
     member("kind", "changes", 9, {
       item: optionalText,
@@ -150,21 +162,21 @@ const storeQueries = [
       withinMs,
     }),
     120,
-    // `key` needs version 8 of the rules, and `order` needs version 4 of the protocol.
+    // The filter `key` needs rules version 8, and the filter `order` needs protocol version 4.
     { key: optional(1, hash), order: optional(2, varint<OrderNumber>()) },
   ),
   /**
-   * This query needs version 4 of the protocol, and `withCash` version 9 of the rules. The reply has one row, a
-   * `revenueReport`.
+   * Computes a sales report; the reply has one row, a `revenueReport`. The query needs protocol version 4, and its
+   * option `withCash` needs rules version 9.
    */
   extendedMember(member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }), 241, {
     withCash: optional(1, constant(true)),
-    /** This field needs version 10 of the rules, and `withCash`. */
+    /** The option `withTaxes` needs rules version 10, and can be used only together with `withCash`. */
     withTaxes: optional(2, constant(true)),
   }),
   /**
-   * This query needs version 5 of the protocol. The reply has one row, a position, if a request with this idempotency
-   * key was answered.
+   * Finds the log position at which the request with this idempotency key was answered. The reply has that position as
+   * its only row, or no row. Needs protocol version 5.
    */
   member("kind", "answered-at", 16, { key: hash }),
 ] as const;
@@ -188,12 +200,15 @@ const readRequest = record("a read request", {
     ...schema.queries,
   ] as Member<Query>[]),
 });
-/** A read request from a front-end to a replica or a catalog. Only the leader can answer `latest`, and catalogs have only items. */
+/**
+ * A read request from a front-end to a replica or a catalog. Only the leader can answer with the freshness `latest`,
+ * and catalogs answer only queries about items.
+ */
 export type ReadRequest = Described<typeof readRequest>;
 
 export const readRequests = frame(17, listUntilEnd(readRequest));
 
-/** Whether a replica with this version of the protocol can decode the request, if need be after `downgradeToVersion1`. */
+/** Whether a replica with this protocol version can decode the request, if necessary after `downgradeToVersion1`. */
 export function isSupportedByProtocol({ query }: ReadRequest, protocol: number): boolean {
   if (query.kind === "stock-work" || query.kind === "answered-at") return protocol >= protocolSince.parts;
   const isReport = query.kind === "sales-report" || (query.kind === "changes" && query.order !== undefined);

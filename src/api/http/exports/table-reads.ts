@@ -1,6 +1,6 @@
 /**
- * Reads whole tables for exports, page by page and oldest first, as they were when the export began. The pages come
- * from catalogs and followers, like lists.
+ * Reads whole tables for exports, page by page and oldest first, as they were when the export began. Catalogs and
+ * follower replicas serve the pages, as they do for list requests.
  */
 
 import type { FeatureQuery, JournalChange } from "../../../app/schema.ts";
@@ -19,7 +19,7 @@ import { hasRules } from "../request/has-rules.ts";
 import { exportLimits } from "../request/limits.ts";
 import type { ListQuery, ReadResult } from "../services/replica-client.ts";
 
-/** Times in Unix milliseconds: from `since` on, and before `until`. */
+/** A time range in Unix milliseconds. `since` is inclusive, and `until` is exclusive. */
 export interface Period {
   readonly since?: number;
   readonly until?: number;
@@ -47,7 +47,7 @@ export class TableReads {
     this.#at = at;
   }
 
-  /** Opens the tables at a position that includes every change acknowledged before the call. */
+  /** Creates a reader for the tables as of a log position that includes every change acknowledged before this call. */
   static async open(services: ReadServices): Promise<TableReads> {
     const deadlineMs = services.now() + orderTimes.readDeadlineMs;
     const at = await new Promise<Position | undefined>((resolve) =>
@@ -76,7 +76,7 @@ export class TableReads {
       const items = readItemRows(page.rows);
       yield items;
       last = items.at(-1)?.id ?? last;
-      // Ids have no gaps.
+      // Item ids have no gaps, so a page that is not full is the last one.
       if (!page.more && items.length < count) return;
     }
   }
@@ -92,7 +92,7 @@ export class TableReads {
     return found;
   }
 
-  /** The rows of a feature's query; none while the market's rules are older than `since`. */
+  /** Runs a feature's query and decodes its rows. Returns no rows while the market's rules version is below `since`. */
   async rows<Row>(query: FeatureQuery, codec: Codec<Row>, since: number): Promise<readonly Row[]> {
     if (!hasRules(this.#services.replicas.rules, since)) return [];
     return readRows((await this.#ask(query)).rows, codec);
@@ -112,7 +112,7 @@ export class TableReads {
     return (await this.rows({ kind: "locations" }, locationRow, stockSince)).length > 1;
   }
 
-  /** The items with these ids. */
+  /** Reads the items with these ids, and returns them keyed by id. */
   async itemsWithIds(ids: ReadonlySet<number>): Promise<ReadonlyMap<number, ItemRow>> {
     const items = new Map<number, ItemRow>();
     const all = [...ids];
@@ -127,13 +127,17 @@ export class TableReads {
     return readOrders((await this.#ask({ kind: "order", number })).rows)[0];
   }
 
-  /** Reads the orders in ranges of order numbers. A range widens where few orders match or a restore has skipped numbers. */
+  /**
+   * Yields the selected orders, one range of order numbers at a time. The range is widened where few orders match, or
+   * where a restore has skipped numbers.
+   */
   async *orders(selection: OrderSelection): AsyncGenerator<readonly OrderState[], void> {
     const { after = -1, before, ...conditions } = selection;
     const { time: period = {} } = conditions;
     const { rowsPerPage } = exportLimits;
     const end = ((await this.#newestOrder(period, before))?.number ?? -1) + 1;
-    // These conditions need a scan, and a range must not take more than seconds.
+    // These filters make the replica scan the orders. The range is then capped, so that one query takes at most a few
+    // seconds.
     const isScan = (conditions.search?.q ?? conditions.uses ?? conditions.time?.status) !== undefined;
     const spanMax = isScan ? 128 * rowsPerPage : Number.POSITIVE_INFINITY;
     let span: number = rowsPerPage;
@@ -150,7 +154,7 @@ export class TableReads {
     }
   }
 
-  /** The newest order of the period with a number below `below`. */
+  /** Finds the newest order that was placed in the period and has a number less than `below`. */
   async #newestOrder(
     { since, until }: Period,
     below = Number.MAX_SAFE_INTEGER,
@@ -168,7 +172,10 @@ export class TableReads {
     return undefined;
   }
 
-  /** The orders from `from` up to just before `to`, oldest first. It reads backwards, and stops when it has `rowsPerPage`. */
+  /**
+   * Returns the matching orders with `from <= number < to`, oldest first. It reads from `to` downwards, and stops early
+   * once it has `rowsPerPage` orders.
+   */
   async ordersBetween(conditions: OrderSelection, from: number, to: number): Promise<readonly OrderState[]> {
     const found: OrderState[] = [];
     for (
@@ -185,7 +192,10 @@ export class TableReads {
     return found.reverse();
   }
 
-  /** The number of the period's first order, or `end` if none is below that. Times need not ascend with the numbers. */
+  /**
+   * Finds the lowest number of any order in the period, by binary search. Returns `end` if no such number is below
+   * `end`. Order times need not ascend with order numbers.
+   */
   async #firstOrder(period: Period, end: number): Promise<number> {
     if ((period.since ?? 0) <= 0) return 0;
     let [low, high] = [0, end];
@@ -209,7 +219,10 @@ export class TableReads {
     return this.#at;
   }
 
-  /** A page of the changes that name this customer. `next`: where the following page begins, if there is one. */
+  /**
+   * Reads one page of the changes that name this customer. `next` is the position at which the following page begins,
+   * if there is one.
+   */
   async changesOf(
     customer: string,
     after: number,

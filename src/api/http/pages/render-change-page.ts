@@ -1,4 +1,4 @@
-/** Renders a page of the feed of changes as a reply's body. */
+/** Renders a page of the change feed as the JSON body of a reply. */
 
 import { isCarried } from "../../../app/carried-changes.ts";
 import type { JournalChange } from "../../../app/schema.ts";
@@ -11,7 +11,7 @@ import { personalRow } from "../../../market/changes/erased-rows.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { StockMovement } from "../../../market/items/item-stock.ts";
 
-/** What a replica answered. */
+/** A page of the change feed as a replica returned it, with the rows still encoded. */
 export interface ChangePage {
   readonly rows: Uint8Array;
   /** The feed continues after this position. */
@@ -20,7 +20,7 @@ export interface ChangePage {
 
 export interface RenderedChange {
   readonly id: string;
-  /** The kind that the feed shows. */
+  /** The kind of change, as the change feed shows it. */
   readonly kind: string;
   readonly row: ChangeRow<JournalChange>;
   readonly change: JournalChange;
@@ -33,7 +33,9 @@ export function renderChangePage(renderer: Renderer, { rows, next }: ChangePage)
   return `{"data":[${texts.join(",")}],"next":"${next}"}`;
 }
 
-/** Renders each change when it is requested. Throws `DecodeError` if a row cannot be decoded. */
+/**
+ * Yields the changes in these rows as JSON, rendering each one lazily. Throws `DecodeError` if a row cannot be decoded.
+ */
 export function* renderChanges(renderer: Renderer, rows: Uint8Array): Generator<RenderedChange, void> {
   const reader = new ByteReader(rows);
   for (let left = reader.varint(); left > 0; left--) {
@@ -48,7 +50,10 @@ export interface Attribution {
   readonly note?: string;
 }
 
-/** The actor and the note recorded for this change. Undefined if neither is known. */
+/**
+ * Returns who made this change (API key and buyer), and the note recorded with it. Returns undefined if neither is
+ * known.
+ */
 export function attributionOf(
   { changes }: ChangeRow<JournalChange>,
   change: JournalChange,
@@ -98,7 +103,8 @@ function renderChange(
   const stock = schema.movements(change).map(renderMovement);
   const attribution = attributionOf(row, change);
   const time = new Date(at).toISOString();
-  // Shops pay out each refund that the feed shows, so a restore's copy of one must look different.
+  // Shops pay out each refund that the change feed shows. So a change that a restore has copied gets another kind, to
+  // prevent a second payout.
   const origin = isCarried(change) ? carriedFromOf(row) : undefined;
   const kind = origin === undefined ? change.kind : "change-carried";
   const own = details === undefined ? "" : `,${details}`;

@@ -4,7 +4,9 @@ import type { Renderer } from "../../../market/changes/renderer.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { ItemReadResult } from "../reads/item-read.ts";
 
-/** The body of a page. With `more`, the next page begins after the last row. */
+/**
+ * Renders a page of items as JSON. If `more` is set, the JSON includes a `next` cursor that points after the last row.
+ */
 export function renderItemPage(
   renderer: Renderer,
   { rows, more }: Omit<ItemReadResult, "position">,

@@ -1,6 +1,6 @@
 /**
- * Renders a list of orders as a reply's body. For the longest list this takes some ten milliseconds, so it is
- * done in a separate thread.
+ * Renders a list of orders as the JSON body of a reply. The longest list takes on the order of ten milliseconds to
+ * render, so this runs in a separate thread.
  */
 
 import { ByteReader } from "../../../lib/bytes.ts";
@@ -9,16 +9,19 @@ import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import { orderStateRow } from "../../../market/tables/rows.ts";
 
-/** What a replica answered, and how many of its orders are shown. */
+/** A page of orders as a replica returned it, with the rows still encoded. At most `limit` of them are shown. */
 export interface OrderPage {
   readonly rows: Uint8Array;
   /** Orders are shown as they were at this position. */
   readonly position: Position;
   readonly more: boolean;
-  /** Where to continue if the replica stopped before the search was complete. */
+  /** The order number at which the next page continues, if the replica stopped before its search was complete. */
   readonly next?: number | undefined;
   readonly limit: number;
-  /** Only orders of exactly this customer are shown. A search also finds other spellings. */
+  /**
+   * If set, only orders with exactly this customer string are shown. The replica's search also returns other spellings
+   * of it.
+   */
   readonly owner?: string | undefined;
 }
 

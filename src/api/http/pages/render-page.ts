@@ -1,4 +1,4 @@
-/** Renders a list as a reply's body. */
+/** Renders a page of orders or of changes as the JSON body of a reply. */
 import { DecodeError } from "../../../lib/bytes.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import { type ChangePage, renderChangePage } from "./render-change-page.ts";

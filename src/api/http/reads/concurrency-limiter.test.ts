@@ -25,13 +25,16 @@ class FakeRequest extends NodeHttpContext {
   }
 }
 
-/** Runs `act` under `calls` extra stack frames, more than lie between the start of a real request and its refusal. */
+/**
+ * Calls `act` from `calls` nested stack frames. The test uses more frames than a real request needs to reach its
+ * refusal.
+ */
 function within(calls: number, act: () => void): void {
   if (calls === 0) act();
   else within(calls - 1, act);
 }
 
-test("all waiting requests are answered even if none of them can be served", () => {
+test("when every queued request is refused as soon as it starts, all of them are answered without a stack overflow", () => {
   const turns = new ConcurrencyLimiter(listLimits, new ChangeMonitor());
   const requests = Array.from(
     { length: listLimits.concurrent + listLimits.waiting },
@@ -67,7 +70,7 @@ test("requests that have waited too long are refused, whatever their position in
   assert.deepEqual(ran, [running, late]);
 });
 
-test("many requests that have waited too long are refused in several ticks, and none of them runs", () => {
+test("many expired requests are refused over several ticks instead of all at once, and none of them runs", () => {
   const count = 100;
   const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: count }, new ChangeMonitor());
   const clock = { nowMs: 0 };
@@ -97,7 +100,7 @@ function slowChanges(): ChangeMonitor {
   return changes;
 }
 
-test("a request that is about to expire is refused, and one with more time runs", () => {
+test("a queued request that is about to expire is refused, and the next one with more time left runs", () => {
   const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: 2 }, new ChangeMonitor());
   const requests = [0, 0, 1_000].map((startedMs) => new FakeRequest(startedMs));
   const ran: number[] = [];
@@ -107,7 +110,7 @@ test("a request that is about to expire is refused, and one with more time runs"
   assert.deepEqual([ran, requests[1]?.statuses], [[0, 2], [503]]);
 });
 
-test("while single writes are slow, searches are throttled and start in arrival order", () => {
+test("while interactive writes are slow, searches are throttled and start in arrival order", () => {
   const clock = { nowMs: 0 };
   const turns = new ConcurrencyLimiter({ ...listLimits, assumedStepMs: 1 }, slowChanges());
   const ran: string[] = [];
@@ -121,7 +124,7 @@ test("while single writes are slow, searches are throttled and start in arrival 
   assert.deepEqual(ran, ["a", "b"]);
 });
 
-test("while single writes are slow, lists of orders run one at a time, with a pause after each", () => {
+test("while interactive writes are slow, requests for order lists run one at a time, with a pause after each", () => {
   const clock = { nowMs: 0 };
   const turns = new ConcurrencyLimiter(listLimits, slowChanges());
   const requests = Array.from({ length: 5 }, () => new FakeRequest(0, () => clock.nowMs));

@@ -1,6 +1,6 @@
 /**
- * Runs expensive requests when their pacer allows it. Others wait until their deadline, and beyond a limit they
- * are refused at once. So there is always time for short requests.
+ * Limits how many expensive requests run at once, so that short requests are always served. A request that the `Pacer`
+ * does not yet allow waits in a queue until its deadline. If the queue is full, the request is refused at once.
  */
 
 import { type ChangeMonitor, type PacedWork, Pacer } from "../../../lib/pacing.ts";
@@ -11,7 +11,10 @@ interface Limits extends PacedWork {
   readonly waiting: number;
 }
 
-/** Hundreds of refusals at once would delay orders by tens of milliseconds. */
+/**
+ * The most expired requests that are refused in one tick. Hundreds of refusals at once would delay orders by tens of
+ * milliseconds.
+ */
 const refusalsPerTick = 10;
 
 /**
@@ -30,7 +33,7 @@ export class ConcurrencyLimiter {
   readonly #limits: Limits;
   readonly #pacer: Pacer;
   #starting = false;
-  /** Ascending by deadline. */
+  /** The queued requests, earliest deadline first. */
   readonly #waiting: Waiter[] = [];
 
   constructor(limits: Limits, changes: ChangeMonitor) {
@@ -39,8 +42,8 @@ export class ConcurrencyLimiter {
   }
 
   /**
-   * Calls `handle` now or later, which must answer the request. If too many requests wait, answers with a
-   * refusal instead.
+   * Calls `handle` now or when the request's turn comes. `handle` must answer the request. If the queue is full, the
+   * request is refused instead.
    */
   run(http: NodeHttpContext, handle: () => void): void {
     const waiter = { http, handle, deadlineMs: readDeadlineMs(http) };
@@ -71,8 +74,8 @@ export class ConcurrencyLimiter {
   }
 
   #next(nowMs: number): void {
-    // A request that is answered at once calls this method again from within. Without the flag, hundreds of
-    // refusals in a row would nest too deeply.
+    // A request that is answered synchronously calls this method recursively. Without the `#starting` flag, hundreds of
+    // refusals in a row would overflow the stack.
     if (this.#starting) return;
     this.#starting = true;
     while (this.#pacer.mayStart(nowMs)) {

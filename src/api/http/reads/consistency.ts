@@ -17,7 +17,10 @@ export interface Consistency {
 
 export const linearizable: Consistency = { stale: false, atLeast: undefined };
 
-/** Reads the requested consistency from a query's `freshness` parameters. `restorations` lists the market's restores. */
+/**
+ * Converts the query parameters `consistency` and `atLeast` to a `Consistency`. Returns an error if one of the market's
+ * restores from backup (`restorations`) has lost the position `atLeast`.
+ */
 export function consistencyOf(
   { consistency, atLeast }: { readonly consistency?: "stale"; readonly atLeast?: number },
   restorations: readonly Restoration[],

@@ -1,6 +1,6 @@
 /**
- * Decodes what replicas answer: rows (their count, then each in the market's encoding) and the market's
- * replies.
+ * Decodes the binary answers of replicas: query results (a row count, followed by the encoded rows), and the market's
+ * replies to commands.
  */
 
 import type { Reply } from "../../../app/schema.ts";
@@ -12,7 +12,7 @@ import { itemsTable, orderStateRow } from "../../../market/tables/rows.ts";
 
 type RowCodec<Row> = Pick<Codec<Row>, "read">;
 
-/** Throws `DecodeError`. */
+/** Decodes the rows of a query result. Throws `DecodeError` if they are corrupt. */
 export function readRows<Row>(rows: Uint8Array, codec: RowCodec<Row>): Row[] {
   const reader = new ByteReader(rows);
   const count = reader.varint();
@@ -40,7 +40,10 @@ export function tryReadRows<Row>(rows: Uint8Array, codec: RowCodec<Row>): readon
   return tryDecode(() => readRows(rows, codec));
 }
 
-/** The market's reply. Undefined if it is damaged: the market did reply, but its answer is not known. */
+/**
+ * Decodes the market's reply to a command. Returns undefined if the bytes are corrupt: the command was processed, but
+ * its outcome is unknown.
+ */
 export function tryReadReply(reply: Uint8Array): Reply | undefined {
   return tryDecode(() => decodeReply(reply));
 }

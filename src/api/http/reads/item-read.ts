@@ -7,8 +7,8 @@ import type { NodeHttpContext } from "../request/http-context.ts";
 import type { Consistency } from "./consistency.ts";
 
 /**
- * What can be cached: an item, by its id or by any spelling of its name (in NFC), or the first page of a
- * topic, of a product or of all items.
+ * The reads whose replies a front-end can cache: one item, by its id or by any spelling of its name (in Unicode NFC),
+ * or the first page of the items of a topic, of a product or of the whole market.
  */
 export type CacheableRead =
   | { readonly kind: "id"; readonly id: number }
@@ -41,6 +41,6 @@ export interface ItemRead {
   /** The cache key of the answer. Undefined if reads of this kind are not cached. */
   readonly cacheable: CacheableRead | undefined;
   readonly consistency: Consistency;
-  /** Sends the answer. `headers` are those that every read has. */
+  /** Sends the result to the client. `headers` are the headers common to all read replies. */
   readonly show: (content: ItemReadResult, headers: string[]) => void;
 }

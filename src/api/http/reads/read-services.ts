@@ -34,19 +34,23 @@ export interface ReadServices {
   now(): number;
 }
 
-/** Requires a state that includes this position. Without a position, any state is accepted. */
+/**
+ * Returns the freshness requirement that a replica's state includes this log position. Without a position, any state is
+ * accepted.
+ */
 export function freshnessAt(position: Position | undefined): Freshness {
   return position === undefined ? { kind: "stale" } : { kind: "at-least", position };
 }
 
-/** Requires a state that includes both positions. */
+/** Returns the freshness requirement that a replica's state includes both log positions. */
 export function freshnessAtBoth(at: Position, atLeast: Position | undefined): Freshness {
   return freshnessAt(atLeast !== undefined && atLeast > at ? atLeast : at);
 }
 
 /**
- * Finds the freshness that makes a read linearizable: by the lease if it is held, and otherwise by a barrier of the leader.
- * Undefined if neither is possible in time.
+ * Calls `then` with the log position that a linearizable read must include. The position comes from this front-end's
+ * lease if it holds one, and otherwise from the leader (a read barrier). Passes undefined if neither gives a position
+ * in time.
  */
 export function whenCurrent(
   { barriers, now }: ReadServices,
@@ -57,12 +61,18 @@ export function whenCurrent(
   lease.whenCurrent(now(), reached, () => barriers.getPosition(now() + orderTimes.readDeadlineMs, reached));
 }
 
-/** The `Age` header for an answer that may be stale: for how many seconds no leader has been known. */
+/**
+ * The `Age` header for an answer that may be stale. Its value is the number of seconds since this front-end last knew a
+ * leader.
+ */
 export function ageHeader({ replicas }: ReadServices): readonly string[] {
   return ["age", String(Math.floor(replicas.leaderlessMs / 1_000))];
 }
 
-/** The headers of a read that bypasses the cache. `aged` means that the answer may be stale. */
+/**
+ * Counts a read that bypasses the cache in the metrics, and returns its reply headers. `aged` means that the answer may
+ * be stale.
+ */
 export function uncachedHeaders(services: ReadServices, http: NodeHttpContext, aged: boolean): string[] {
   const { reads, cache } = http.metrics;
   reads.answered++;
@@ -92,7 +102,10 @@ export function readCurrent<Row>(
   });
 }
 
-/** The reply with one page of a list. The query must have asked for one row more than `limit`. */
+/**
+ * Renders one page of a list as JSON. The query must have asked for `limit + 1` rows, which shows whether there is a
+ * next page.
+ */
 export function listBody<Row>(
   rows: readonly Row[],
   more: boolean,
@@ -117,9 +130,9 @@ export function failReadWith(http: NodeHttpContext, unavailable: Problem): void 
 }
 
 /**
- * Waits until some process has reached the position that the client named, and fails the read if none does by the
- * deadline. Call this before requesting a list: a process that waited for a made-up position would appear to be
- * stalled.
+ * Calls `then` once some process has reached the log position in the client's `atLeast` parameter, and fails the read
+ * if none does by the deadline. Call this before requesting a list: otherwise a process that waits for a made-up
+ * position would appear to be stalled.
  */
 export function whenPositionReached(
   { replicas, now }: ReadServices,

@@ -1,13 +1,13 @@
 /**
- * Looks up one row that never changes once it has ended, such as a cancelled order. Even a stale state can therefore
- * show that a row has ended. To report a row as active or missing, the state must include every change that was
- * acknowledged before the read began. The lookup uses:
+ * Looks up one row that stops changing once it reaches a final state, such as a cancelled order. A final row can
+ * therefore be served even from a stale replica. To report a row as active or missing, the replica must have every
+ * change that was acknowledged before the read began. The lookup reads from:
  *
- * 1. With a lease: the state of any replica that has reached the last position that this front-end
- *    acknowledged. No leader is involved.
- * 2. Without a lease: the state of any replica that has reached a barrier of the leader.
- * 3. If neither is possible, because no majority answers: the state of any replica. Then `RowLookup.inOldState`
- *    says what may be shown.
+ * 1. With a lease: any replica that has reached the last position that this front-end acknowledged. No leader is
+ *    involved.
+ * 2. Without a lease: any replica that has reached the position that the leader confirms (a read barrier).
+ * 3. If neither is possible, because no majority answers: any replica. Then `RowLookup.inOldState` says what may be
+ *    shown.
  *
  * Lists are read in the same way, by order-lists.ts.
  */
@@ -27,7 +27,10 @@ export interface RowLookup<Row> {
   readonly http: NodeHttpContext;
   readonly query: Query;
   readonly consistency: Consistency;
-  /** The row in a replica's answer, if there is one. Throws `DecodeError`. */
+  /**
+   * Decodes the row from a replica's answer, or returns undefined if the answer has none. Throws `DecodeError` if it is
+   * corrupt.
+   */
   readonly decode: (rows: Uint8Array) => Row | undefined;
   /**
    * How a row from a possibly stale state may be used. A `final` row can no longer change, and an `aged` row is shown
@@ -37,7 +40,7 @@ export interface RowLookup<Row> {
   readonly answer: (found: FoundRow<Row>) => void;
 }
 
-/** What a replica answered. */
+/** The result of a row lookup. `row` is undefined if the row does not exist. */
 export interface FoundRow<Row> {
   readonly row: Row | undefined;
   /** The log position of the replica's state. */
@@ -48,7 +51,7 @@ export interface FoundRow<Row> {
 
 type DecodedAnswer<Row> = Omit<FoundRow<Row>, "aged">;
 
-/** Undefined if there is no answer. Rows that cannot be decoded count as none. */
+/** Decodes a replica's answer to the lookup. Returns undefined if the query failed or its rows are corrupt. */
 function decodeAnswer<Row>(
   { decode, http, query }: RowLookup<Row>,
   found: ReadResult,
@@ -78,7 +81,10 @@ export class RowLookups {
     this.#lease = lease;
   }
 
-  /** Answers the request, with `answer` or with an error. */
+  /**
+   * Runs the lookup, and passes the result to `lookup.answer`. If no usable result arrives in time, it sends an error
+   * reply instead.
+   */
   run<Row>(lookup: RowLookup<Row>): void {
     if (lookup.consistency.stale) this.#readLastKnown(lookup);
     else this.#readNow(lookup);
@@ -98,7 +104,7 @@ export class RowLookups {
   #readBehindBarrier<Row>(lookup: RowLookup<Row>): void {
     const { replicas, barriers } = this.#services;
     const otherwise = (): void => this.#readLastKnown(lookup);
-    // As far as this front-end can tell, there is no leader to wait for.
+    // This front-end has known no leader for some time, so it does not wait for a barrier.
     if (replicas.leaderlessMs >= orderTimes.leaderlessMs) return otherwise();
     const untilMs = lookup.http.startedMs + queryLimits.currentOrderMs;
     return barriers.getPosition(untilMs, (at) => {
@@ -107,7 +113,7 @@ export class RowLookups {
     });
   }
 
-  /** Asks any replica that has reached both this position and the one that the reader requires. */
+  /** Sends the query to any replica that has reached both the position `at` and the client's `atLeast` position. */
   #ask<Row>(
     { query, consistency }: RowLookup<Row>,
     at: Position,

@@ -1,12 +1,15 @@
 import type { NodeHttpContext } from "./http-context.ts";
 
-/** Emitted on `request.socket` when the client closes its sending side. `end` follows only after the replies. */
+/**
+ * The event emitted on `request.socket` when the client closes its sending side. The socket's `end` event comes only
+ * after all replies are sent.
+ */
 export const clientEndedEvent = "clientEnded";
 
 /**
- * Calls `abandoned` at most once, if the client stops waiting for the reply to a complete request. A client that has only
- * closed its sending side counts too, because TCP does not tell the two apart. Requests that are pipelined behind
- * another one are not watched, so that a connection has one listener at most.
+ * Calls `abandoned` at most once, if the client disconnects after sending a complete request and before the reply. A
+ * client that has only closed its sending side counts as disconnected, because TCP does not tell the two apart.
+ * Requests that are pipelined behind another one are not watched, so that a connection has at most one listener.
  */
 export function onAbandoned(
   { request, response }: Pick<NodeHttpContext, "request" | "response">,

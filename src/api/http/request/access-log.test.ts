@@ -1,4 +1,7 @@
-/** `X-Request-Id` and the access log, for requests that are answered directly and for those that pass Node's server. */
+/**
+ * Tests `X-Request-Id` and the access log, both for requests that the front-end parses itself (the fast path) and for
+ * those that go through Node's HTTP server.
+ */
 import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { describe, test } from "node:test";
@@ -16,7 +19,7 @@ import { AccessLog } from "./access-log.ts";
 const fish = { name: "FishCo", quantity: 1 };
 const named = (id: string): Record<string, string> => ({ "x-request-id": id });
 
-/** A request with two Host fields is never answered directly. */
+/** Extra headers that select how a request is served. A second Host header forces it through Node's HTTP server. */
 const ways = { directly: "", "through Node's server": "Host: a\r\n" };
 
 function order(fields: string, body = JSON.stringify(fish)): string {
@@ -26,7 +29,7 @@ function order(fields: string, body = JSON.stringify(fish)): string {
 
 const idIn = (reply: string): string | undefined => /^x-request-id: (.*)$/m.exec(reply)?.[1];
 
-/** The only record with this id, without the fields that are left out of its line, and without its duration. */
+/** Returns the one access log record with this request id, without its id, its duration and its undefined fields. */
 function recordOf({ requests }: World, id: string | undefined): Partial<RequestRecord> {
   const found = requests.filter((record) => record.id === id);
   assert.equal(found.length, 1, `records of ${id}`);
@@ -59,7 +62,7 @@ describe("the access log", () => {
   const posted = { method: "POST", route: "/orders" };
 
   for (const [how, way] of Object.entries(ways)) {
-    test(`records an order, its retry and a refusal under their request ids, when answered ${how}`, async () => {
+    test(`records an order, its retry and a refusal under their request ids, when the requests are answered ${how}`, async () => {
       const keyed = order(
         `${way}Idempotency-Key: key-${way.length}\r\nX-Request-Id: first-${way.length}\r\n`,
       );
@@ -75,7 +78,7 @@ describe("the access log", () => {
       assert.deepEqual(recordOf(world, newId), { ...posted, status: 400, reason: "malformed" });
     });
 
-    test(`records the order of a client that disconnected before the reply, when answered ${how}`, async () => {
+    test(`records an order's number even if the client disconnected before the reply, when the request is answered ${how}`, async () => {
       const replica = present(world.replicas[0], "the replica");
       const [id, before] = [`left-${way.length}`, replica.submissions];
       replica.silent = true;
@@ -85,14 +88,14 @@ describe("the access log", () => {
       socket.resetAndDestroy();
       await world.get("/nothing");
       replica.silent = false;
-      // The front-end repeats what it has submitted when there is a new term.
+      // A new term makes the front-end resend its unanswered submissions.
       replica.lead(way.length + 2, 1, true);
       await until("the record", () => world.requests.some((record) => record.id === id));
       assert.equal(recordOf(world, id).order, world.market.orders.at(-1)?.number);
     });
   }
 
-  test("records the orders of a batch, and the route of a cached read", async () => {
+  test("an access log record lists a batch's order numbers, and names the route of a read that hit the cache", async () => {
     const first = world.market.orders.length;
     await world.post("/orders/batch", { orders: [fish, { name: "Nobody", quantity: 1 }, fish] }, named("b"));
     assert.deepEqual(recordOf(world, "b").orders, [[first, first + 1]]);
@@ -102,7 +105,7 @@ describe("the access log", () => {
     assert.deepEqual([route, cache], ["/stocks/:name", "hit"]);
   });
 
-  test("never records secrets or customers, wherever a request carries them", async () => {
+  test("the access log never contains tokens, order secrets or customer names, whether sent in the path, query, headers or body", async () => {
     const authorization = "Bearer sesame";
     const wish = { ...fish, customer: "zoe", reference: "zoe" };
     const { body } = await world.post("/orders", wish, { "idempotency-key": "zoe" });

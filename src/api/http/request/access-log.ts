@@ -1,9 +1,10 @@
 /**
- * The access log: one record for each request, made when its reply begins. A request that is traced gets a record
- * too, even if there is no access log.
+ * The access log: one record for each request, written when its reply begins. A traced request gets a record too, even
+ * if the access log is turned off.
  *
- * Of what the client sent, a record has only the method, the checked id and an order's number. Paths, queries, other
- * headers and bodies may have secrets or name customers, so it has the route's pattern instead.
+ * The only client-supplied values in a record are the method, the validated request id and an order's number. Paths,
+ * queries, other headers and bodies may contain secrets or customer names, so the record has the route's pattern
+ * instead of the URL.
  */
 
 import { randomUUID } from "node:crypto";
@@ -15,7 +16,10 @@ import type { MeteredRoute } from "./metrics.ts";
 
 /** Maximum number of order-number ranges in a batch's record. Further orders are only counted. */
 const rangesMax = 100;
-/** A change whose client has left may still be executed. Its record waits this long for the result. */
+/**
+ * A write request may still be executed after its client has disconnected. Its log record waits this long for the
+ * result.
+ */
 const lateResultMs = 60_000;
 /** The status that nginx logs for a client that left before the reply. HTTP does not define it. */
 const clientClosedStatus = 499;
@@ -27,7 +31,7 @@ export class LoggedRequest {
   readonly startedMs: number;
   readonly trace: TracedRequest | undefined;
   route: string | undefined;
-  /** The method and pattern of a request in a dialect. */
+  /** If the request belongs to a dialect, the method and path pattern of the dialect's route. */
   dialectRoute: string | undefined;
   keyId: number | undefined;
   /** The reason of the error, if the request failed. */
@@ -52,14 +56,14 @@ export class LoggedRequest {
     if (path.startsWith("/orders/:number") && /^[0-9]{1,15}$/.test(segment)) this.order = Number(segment);
   }
 
-  /** The list to which a batch adds the numbers of its orders. */
+  /** Starts an empty list of order numbers for a batch request, and returns it for the batch's handler to fill. */
   batch(): number[] {
     this.orders = [];
     return this.orders;
   }
 
   admitted({ actor }: Caller): void {
-    // The market's own tokens have the id 0.
+    // The tokens configured for the market itself, such as `BAZAAR_TOKEN`, have the key id 0, which is not logged.
     this.keyId = actor?.key?.id || undefined;
   }
 }
@@ -76,7 +80,7 @@ function rangesOf(numbers: readonly number[]): Pick<RequestRecord, "orders" | "m
   return { orders, ...(moreOrders > 0 && { moreOrders }) };
 }
 
-/** The value of a header in the head of a direct reply. */
+/** Finds a header's value in the raw text of a reply's status line and headers. */
 function headerValueIn(head: string, name: string): string | undefined {
   const at = head.indexOf(`\n${name}: `);
   return at === -1 ? undefined : head.slice(at + name.length + 3, head.indexOf("\r", at));
@@ -86,7 +90,7 @@ export interface AccessLogHost {
   /** Writes a record, and must not block. Undefined if there is no access log. */
   readonly write: ((record: RequestRecord) => void) | undefined;
   readonly tracer?: {
-    /** Returns `undefined` if the request is not traced. */
+    /** Starts a trace for a new request, or returns `undefined` if the request is not traced. */
     begin(): TracedRequest | undefined;
     end(trace: TracedRequest, logged: LoggedRequest, record: RequestRecord, url: string): void;
   };
@@ -104,22 +108,28 @@ export class AccessLog {
     this.#host = host;
   }
 
-  /** Without `id`, the request gets a new one. Returns `undefined` if it is neither logged nor traced. */
+  /**
+   * Starts the log record of a request, and generates a request id if `id` is undefined. Returns `undefined` if the
+   * request is neither logged nor traced.
+   */
   begin(id: string | undefined, method: string): LoggedRequest | undefined {
     const trace = this.#host.tracer?.begin();
     if (trace === undefined && this.#host.write === undefined) return undefined;
     return new LoggedRequest(id, method, this.#host.now(), trace);
   }
 
-  /** Logs a request that is answered directly, with the head of its reply. */
+  /**
+   * Writes the record of a request that was answered without Node's HTTP server. `head` is the raw text of the reply's
+   * status line and headers.
+   */
   answered(logged: LoggedRequest, url: string, head: string): void {
     const status = Number(head.slice("HTTP/1.1 ".length, "HTTP/1.1 200".length));
     this.#write(logged, url, status, (name) => headerValueIn(head, name));
   }
 
   /**
-   * Logs a request that Node's server handles. The caller must set a header first, or Node does not retain the reply's
-   * headers.
+   * Watches a request that Node's HTTP server handles, and writes its record when the reply begins. The caller must
+   * first set some header on the response, or Node does not retain the reply's headers.
    */
   follow(
     request: IncomingMessage,

@@ -1,4 +1,7 @@
-/** Callers and their permissions. The `access` feature implements the gate, which every request must pass. */
+/**
+ * Callers and their permissions. Every request must pass the `Gate`, which authenticates and authorizes it. The
+ * `access` feature implements the gate.
+ */
 import type { Actor } from "../../../market/changes/actor.ts";
 import type { Audience } from "../../../market/changes/renderer.ts";
 import type { Problem } from "./problem.ts";
@@ -7,25 +10,31 @@ export type Scope = "read" | "checkout" | "stock" | "admin" | "fulfill";
 
 /** Declares who may call a route. A key with the `admin` scope may call every route. */
 export interface AccessRule {
-  /** A key needs one of these scopes. `any`: every key will do. */
+  /** An API key needs one of these scopes. With `any`, every API key is allowed. */
   readonly keys: readonly Scope[] | "any";
   /** Set if buyers may call the route. The handler must then restrict a buyer to their own data. */
   readonly buyers?: true;
   /**
-   * The strictest kind of access under which a caller without credentials is allowed. `tokenless` means an open market
-   * without `BAZAAR_TOKEN`. With `private`, every caller passes unchecked.
+   * The strictest access mode of a market in which this route still admits callers without credentials. `tokenless`
+   * means an open market without `BAZAAR_TOKEN`. `private` is the strictest mode, so every caller then passes
+   * unchecked.
    */
   readonly strangers: "private" | "shop" | "open" | "tokenless" | "never";
 }
 
 export const allowEverybody: AccessRule = { keys: "any", buyers: true, strangers: "private" };
-/** Allows every key, buyers, and a shop's anonymous visitors. */
+/** Allows all API keys, buyers, and callers without credentials unless the market is private. */
 export const visitors: AccessRule = { keys: "any", buyers: true, strangers: "shop" };
 /** The callers who see hidden items and sales figures. */
 export const allowStaff: AccessRule = { keys: ["read", "checkout", "stock"], strangers: "open" };
-/** Allows keys with one of these scopes, and anonymous callers if the market is open and has no token. */
+/**
+ * Allows API keys with one of these scopes. Also allows anonymous callers if the market is open (requires no API keys)
+ * and has no `BAZAAR_TOKEN`.
+ */
 export const allowOperators = (...keys: readonly Scope[]): AccessRule => ({ keys, strangers: "tokenless" });
-/** Allows keys with one of these scopes, and anonymous callers if the market is open. */
+/**
+ * Allows API keys with one of these scopes. Also allows anonymous callers if the market is open (requires no API keys).
+ */
 export const allowScopesOrOpenMarket = (...keys: readonly Scope[]): AccessRule => ({
   keys,
   strangers: "open",
@@ -41,13 +50,18 @@ export interface Caller {
   readonly expiresMs?: number;
   /** The market's current setting for hiding sales figures. */
   readonly market?: { readonly hidesFigures: boolean };
-  /** Returns the error if the caller lacks this permission, and otherwise undefined. */
+  /** Returns the error to send if the access rule does not allow this caller, and otherwise undefined. */
   lacks(allow: AccessRule): Problem | undefined;
-  /** Checks the permission again during a long request, because the caller's key may have been revoked meanwhile. */
+  /**
+   * Checks the access rule again during a long request, because the caller's API key may have been revoked meanwhile.
+   */
   stillLacks?(allow: AccessRule): Promise<Problem | undefined>;
 }
 
-/** Whether the caller is a buyer, a packer, or a stranger in a market that is not open. */
+/**
+ * Whether the caller is not staff. That is a buyer, an API key that may only ship orders, or an anonymous caller in a
+ * market that requires API keys.
+ */
 export const isPublicCaller = (caller: Caller): boolean => caller.lacks(allowStaff) !== undefined;
 
 /** Whether the caller has a key that may ship orders but may not see their amounts. */
@@ -62,22 +76,22 @@ export function audienceOf(caller: Caller): Audience {
 export const recheckPermission = async (caller: Caller, allow: AccessRule): Promise<Problem | undefined> =>
   caller.stillLacks === undefined ? caller.lacks(allow) : await caller.stillLacks(allow);
 
-/** A request's head, and the connection that it came on. */
+/** The headers of a request, as a flat list of names and values. */
 export interface RequestHead {
   readonly rawHeaders: readonly string[];
 }
 export interface Peer {
   readonly remoteAddress?: string | undefined;
-  /** Marks this connection as one of the last to close when connections run short. */
+  /** Marks this connection as one of the last to be closed when the front-end nears its connection limit. */
   protectFromEviction?(): void;
   /**
-   * Marks the client as about to be idle for long. If connections run short, this one is closed after the next reply,
-   * unless `protectFromEviction` was called.
+   * Marks the client as about to be idle for a long time. If the front-end is near its connection limit, it closes this
+   * connection after the next reply, unless `protectFromEviction` was called.
    */
   release?(): void;
 }
 
-/** The caller of a request that the gate has not checked yet. It has no permissions. */
+/** The placeholder for a request's caller until the credentials have been checked. It has no permissions. */
 export const uncheckedCaller: Caller = {
   actor: undefined,
   lacks: () => ({
@@ -88,15 +102,21 @@ export const uncheckedCaller: Caller = {
 };
 
 export interface Gate {
-  /** Returns the caller if it can be admitted without waiting. Otherwise the request is not counted, and needs `decide`. */
+  /**
+   * The fast path: returns the caller if the request can be admitted without waiting. Otherwise it returns undefined
+   * without counting the request, and `decide` must be called.
+   */
   pass(request: RequestHead, peer: Peer, allow: AccessRule): Caller | undefined;
-  /** Calls `then` exactly once: usually at once, or within a few seconds. */
+  /**
+   * Checks the request's credentials, and calls `then` exactly once with the caller or an error. That usually happens
+   * at once, and at most a few seconds later.
+   */
   decide(
     request: RequestHead,
     peer: Peer,
     allow: AccessRule,
     then: (verdict: Caller | Problem) => void,
   ): void;
-  /** Whether the market is known to be open. */
+  /** Whether the market is known to be open, which means that it requires no API keys. */
   readonly isOpen: boolean;
 }

@@ -1,6 +1,6 @@
 /**
- * One HTTP request and its reply on Node's own objects: what every handler receives, and how it answers.
- * Headers are passed as one flat list in one call, which Node writes fastest.
+ * The context that every handler receives for one HTTP request, and the functions that send its reply. Reply headers
+ * are passed to Node as one flat list in one call, which is the fastest way.
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -16,32 +16,40 @@ import { countDuration, countError, type MeteredRoute, type Metrics } from "./me
 import { changeFailed, internalError, type Problem, renderProblem } from "./problem.ts";
 import { admitReply, isDisconnected, tooManyUnreadReplies } from "./unread-replies.ts";
 
-/** A request and the means to answer it: what the handlers of short requests need. */
+/** One HTTP request, and the means to answer it. This is all that handlers need unless they stream. */
 export interface HttpContext {
   readonly request: { readonly rawHeaders: readonly string[] };
   readonly peer?: Peer;
   readonly metrics: Metrics;
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** When the request's head had been read. */
+  /** The monotonic time at which the request's headers had been read. */
   readonly startedMs: number;
   /** The API's route that answers the request. Replies are timed by route. */
   readonly route: MeteredRoute | undefined;
-  /** Set by the gate, before the route is called. */
+  /** Who sent the request. It is set when the credentials have been checked, before the route's handler is called. */
   readonly caller: Caller;
-  /** Who may get the answer to a read. The market may begin to require keys while the read waits for a leader. */
+  /**
+   * The access rule of a read, which is checked again before the reply is sent. The market may begin to require API
+   * keys while the read waits for a leader.
+   */
   readonly readers?: AccessRule | undefined;
   /** Called once, when the reply is sent. */
   onAnswered: (() => void) | undefined;
-  /** Set if the client speaks a dialect instead of the API. */
+  /** Set if the client uses a published system's interface (a dialect) instead of Bazaar's API. */
   readonly translator: DialectTranslator | undefined;
-  /** The `Idempotency-Key` of a change, from the moment at which it may have been submitted. */
+  /**
+   * The `Idempotency-Key` of a write request. It is set as soon as the request may have been submitted to a replica.
+   */
   key: string | undefined;
-  /** Set if there is an access log. */
+  /** The request's access log record. Undefined if the request is neither logged nor traced. */
   readonly logged?: LoggedRequest | undefined;
   /** Whether the reply has begun. */
   readonly isAnswered: boolean;
-  /** Whether a reply of this size fits within the limit on unread replies (unread-replies.ts). */
+  /**
+   * Whether a reply of this size may be sent without exceeding the memory limit for replies that clients have not read
+   * yet (unread-replies.ts).
+   */
   admits(bytes: number): boolean;
   /** Sends the reply. Only `respond` calls this, once. `headers` excludes those that every reply has. */
   send(status: number, body: string | Uint8Array, headers: string[], type: string): void;
@@ -98,16 +106,19 @@ export class NodeHttpContext implements HttpContext {
   }
 }
 
-/** Answers a request of the API. `method` and `url` are the API's, not a dialect's. */
+/**
+ * Routes and answers an API request. For a dialect's request, `method` and `url` are those of the API call that it was
+ * translated to.
+ */
 export type Serve = (http: NodeHttpContext, method: string | undefined, url: string) => void;
 
 /** Translates between the API and a client that speaks a dialect (dialects/dialect-handler.ts). */
 export interface DialectTranslator {
-  /** Used instead of the request's body, by calls that read one. */
+  /** The JSON body for the API call. Routes read it instead of the body that the client sent. */
   readonly body?: unknown;
   /**
-   * Set if the dialect's reply never contains the order's customer and reference. It may then read the full
-   * order, whoever asks.
+   * Set if the dialect's reply never contains the order's customer and reference. The translator then receives the full
+   * order, even if the caller may not see those fields.
    */
   readonly omitsCustomer?: true;
   /** Turns the API's reply into the dialect's. */
@@ -129,9 +140,9 @@ export const cacheControl = "no-store";
 export const jsonType = "application/json; charset=utf-8";
 
 /**
- * Sends the reply. `body` is text, or the same text in UTF-8. `headers` is a flat list of names and values,
- * to which this function adds. Callers that waited for other tiers have set `Server-Timing`; otherwise all
- * the time counts as the front-end's.
+ * Sends the reply. `body` is a string or UTF-8 bytes. `headers` is a flat list of names and values, to which this
+ * function appends. A handler that waited for replicas or catalogs must pass `Server-Timing` itself; otherwise the
+ * whole duration is attributed to the front-end.
  */
 export function respond(
   http: HttpContext,
@@ -187,7 +198,7 @@ export async function respondInParts(
   headers.push("cache-control", cacheControl, "content-type", jsonType, "content-length", String(length));
   response.writeHead(status, headers);
   sendHead(response);
-  // This answers a change, so it is never refused.
+  // Count the reply as unread, but ignore the limit: the reply to a write request is never refused.
   admitReply(http, length);
   for (const part of parts) {
     if (isDisconnected(http)) return;
@@ -197,7 +208,7 @@ export async function respondInParts(
   if (!isDisconnected(http)) response.end("\n");
 }
 
-/** Resolves when the response can take more, or its connection is closed. */
+/** Resolves when the response's write buffer has drained, or its connection is closed. */
 export function whenDrained(response: ServerResponse, socket: Socket): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
@@ -213,8 +224,9 @@ export function whenDrained(response: ServerResponse, socket: Socket): Promise<v
 }
 
 /**
- * Sends the head as text, before a body in bytes. While the reply waits for its turn, Node would put the head of such a
- * body before the `100 Continue` of the same request, which would then be read as part of the body.
+ * Flushes the status line and headers before a binary body is written. Otherwise, for a pipelined reply that has to
+ * wait, Node would send them before the same request's `100 Continue`, which the client would then read as part of the
+ * body.
  */
 function sendHead(response: ServerResponse): void {
   response.write("");
@@ -245,8 +257,8 @@ function send(
 }
 
 /**
- * Whether the server has already sent the connection's last reply. A request that is complete only after that must not be processed
- * (RFC 9112, section 9.6): after a 408 the client repeats it on another connection.
+ * Whether the server has already sent the connection's last reply. A request that finishes arriving after that must not
+ * be processed (RFC 9112, section 9.6), because after a 408 the client repeats it on another connection.
  */
 export function isLastReplySent({ request }: Pick<NodeHttpContext, "request">): boolean {
   return request.socket.writableEnded;
@@ -281,8 +293,8 @@ export function respondProblem(http: HttpContext, problem: Problem, headers: str
 }
 
 /**
- * Answers a request whose handler has thrown, unless its reply has begun. Handlers answer expected errors themselves, so
- * this is a broken invariant, and the caller must end the process.
+ * Sends a 500 for a request whose handler has thrown, unless its reply has begun. Handlers answer expected errors
+ * themselves, so an exception means a broken invariant, and the caller must end the process.
  */
 export function respondInternalError(http: HttpContext): void {
   const { key, isAnswered } = http;
@@ -291,7 +303,10 @@ export function respondInternalError(http: HttpContext): void {
   else respondProblem(http, changeFailed, ["idempotency-key", key]);
 }
 
-/** Runs a later step of a request. If it throws, the client gets a 500 before the exception ends the process. */
+/**
+ * Runs a callback that continues a request's handling. If it throws, the client gets a 500 before the exception ends
+ * the process.
+ */
 export function runStep(http: HttpContext, step: () => void): void {
   try {
     step();
@@ -301,7 +316,9 @@ export function runStep(http: HttpContext, step: () => void): void {
   }
 }
 
-/** Answers a request that was refused before anything was submitted. */
+/**
+ * Sends the error for a request that was refused before anything was submitted to a replica, and counts it as rejected.
+ */
 export function reject(http: HttpContext, problem: Problem): void {
   http.metrics.rejected++;
   respondProblem(http, problem);
@@ -322,24 +339,27 @@ export function header(request: HttpContext["request"], name: string): string | 
   return value;
 }
 
-/** The precomputed decimal fraction for each number of microseconds, because formatting fractions is slow. */
+/** The precomputed decimal places (such as `.25`) for 0 to 999 microseconds, because formatting fractions is slow. */
 const fractionTexts = Array.from({ length: 1_000 }, (_, microseconds) => decimal(microseconds, 3).slice(1));
 
-/** Milliseconds with up to three decimals, for `Server-Timing`. */
+/** Formats milliseconds with up to three decimals, for `Server-Timing`. */
 function formatDuration(ms: number): string {
   const microseconds = Math.max(0, Math.round(ms * 1_000));
   return `${Math.floor(microseconds / 1_000)}${fractionTexts[microseconds % 1_000]}`;
 }
 
-/** Milliseconds spent in the tiers behind the front-end. Undefined: that tier was not involved. */
+/**
+ * Milliseconds that a request waited for order replicas and for catalogs. A field is undefined if that tier was not
+ * involved.
+ */
 export interface TierTimes {
   readonly orderMs?: number;
   readonly catalogMs?: number;
 }
 
 /**
- * The value of `Server-Timing`. Time spent waiting counts for the tier that is waited for, even if none of
- * its processes can answer: without a leader it is the order tier that is slow.
+ * Formats the value of the `Server-Timing` header. Waiting time is attributed to the tier that is waited for, even if
+ * none of its processes can answer. For example, time without a leader counts for the order replicas.
  */
 export function serverTiming(nowMs: number, startedMs: number, { orderMs, catalogMs }: TierTimes): string {
   let timing = `frontend;dur=${formatDuration(nowMs - startedMs - (orderMs ?? 0) - (catalogMs ?? 0))}`;
@@ -354,14 +374,18 @@ export function orderTierTiming({ startedMs, now }: HttpContext): string[] {
   return ["server-timing", serverTiming(nowMs, startedMs, { orderMs: nowMs - startedMs })];
 }
 
-/** Calls `then` if the gate lets the request pass, and otherwise answers it. */
+/**
+ * Checks the request's credentials against `allow`. Calls `then` if the request is allowed, and otherwise sends the
+ * error.
+ */
 export function admit(gate: Gate, http: NodeHttpContext, allow: AccessRule, then: () => void): void {
   const { request } = http;
   gate.decide(request, request.socket, allow, (verdict) => {
     if ("status" in verdict) return respondProblem(http, verdict);
     http.caller = verdict;
     http.logged?.admitted(verdict);
-    // The client may have left while the gate waited. Its body would never end.
+    // The client may have disconnected during the access check. A handler would then wait forever for the end of the
+    // body.
     return request.socket.destroyed ? undefined : then();
   });
 }

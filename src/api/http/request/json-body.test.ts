@@ -63,7 +63,7 @@ test("unclosed brackets count towards the nesting depth", () => {
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test("large bodies are handled one at a time, and refused when their queue is full", async () => {
+test("large request bodies are handled one at a time, and refused when their queue is full", async () => {
   const bodies = new LargeBodyQueue();
   const begun: number[] = [];
   const answers: (() => void)[] = [];
@@ -98,7 +98,7 @@ test("once partly received bodies reach their memory limit, large bodies are ref
   const { bodyBytes } = requestLimits;
   const head = `POST /orders/batch HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: ${bodyBytes}\r\n\r\n`;
   const unfinished = Buffer.alloc(bodyBytes - 1, " ");
-  // These bodies fill the shared limit. There is no room for another large one.
+  // Together, these incomplete bodies use up `partialBodyBytes`, so another large body is refused.
   const sockets = Array.from({ length: Math.floor(httpLimits.partialBodyBytes / unfinished.length) }, () =>
     connect(world.port, "127.0.0.1"),
   );
@@ -122,7 +122,10 @@ test("once partly received bodies reach their memory limit, large bodies are ref
 const body = '{"name":"FishCo","quantity":1}';
 const head = `POST /orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n`;
 
-/** Resolves to everything received once the connection closes. Sends `more` as soon as the first bytes arrive. */
+/**
+ * Resolves to everything that the socket received, once it closes. Writes `more` to the socket as soon as the first
+ * bytes arrive.
+ */
 async function answerTo(socket: Socket, more: string): Promise<string> {
   let answer = "";
   socket.on("data", (chunk) => {
@@ -133,8 +136,8 @@ async function answerTo(socket: Socket, more: string): Promise<string> {
   return answer;
 }
 
-test("an order is not placed if its connection timed out before the first byte arrived", async (t) => {
-  // Only the timeouts of this front-end are short.
+test("an order that is sent after the connection's 408 timeout reply is not placed", async (t) => {
+  // Shorten the timeouts only while this test's front-end is created.
   const usual = { ...httpLimits };
   Object.assign(httpLimits, { headersTimeoutMs: 100, requestTimeoutMs: 100 });
   const world = await worldFor(t);

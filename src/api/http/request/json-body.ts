@@ -1,6 +1,6 @@
 /**
- * Reads a request's body as JSON: the right content type, a limited size, well-formed UTF-8. `JSON.parse`
- * makes even `__proto__` a plain own property, which the validators then refuse as an unknown field.
+ * Reads a request's body as JSON, and checks its content type, size and UTF-8 encoding. `JSON.parse` makes even
+ * `__proto__` a plain own property, which the validators then refuse as an unknown field.
  */
 import { isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
@@ -51,9 +51,9 @@ function contentTypeProblem({ request }: HttpContext, acceptsForms: boolean): Pr
 }
 
 /**
- * Whether this is a cross-origin browser request. A page of another site may send empty bodies, and bodies
- * that are not JSON, without a preflight. So in such requests, and only there, even an empty body must
- * declare that it is JSON. Pages of allowed origins count as our own.
+ * Whether this is a browser request from another origin that CORS does not allow. Such a page can send an empty or
+ * non-JSON body without a preflight. So in these requests, and only in these, even an empty body must be declared as
+ * JSON.
  */
 export function isCrossOrigin({ request, response }: NodeHttpContext): boolean {
   if (response.hasHeader("access-control-allow-origin")) return false;
@@ -92,8 +92,8 @@ export function readJson(
 }
 
 /**
- * Handles the bytes of a body that is declared as JSON. If it returns a promise, that resolves when the
- * request no longer takes much memory.
+ * Handles the bytes of a body that is declared as JSON. If it returns a promise, the next large body waits for that
+ * promise, which should resolve when the request has freed most of its memory.
  */
 export type HandleBody = (bytes: Buffer) => Promise<void> | void;
 
@@ -132,8 +132,8 @@ function receive(
     }
     bytes = emptyBuffer;
     setPartialBytes(0);
-    // Clients read a refusal only after they have sent the body, so the rest is read and discarded, up to a
-    // limit.
+    // Clients read the error reply only after they have sent the whole body. So the rest of the body is read and
+    // discarded, up to `drainBytes`.
     if (length <= httpLimits.drainBytes || refused) return;
     refused = true;
     respondProblem(http, wrong, ["connection", "close"]);
@@ -149,11 +149,11 @@ function receive(
   });
 }
 
-/** Large bodies are handled one after the other. If too many wait, the request is refused. */
+/** Queues a large body, so that only one is handled at a time. If the queue is full, the request is refused. */
 function queueLargeBody(http: NodeHttpContext, bytes: Buffer, handleBody: HandleBody): void {
   const { request, metrics, startedMs } = http;
   const read = async (): Promise<void> => {
-    // A client that has disconnected meanwhile got no answer, and may have sent the request again.
+    // Skip the body if its client has disconnected while it was queued: the client may have sent the request again.
     if (!request.socket.destroyed && !isLastReplySent(http)) await handleBody(bytes);
   };
   const waits = metrics.bodies.large.enqueue({ bytes: bytes.length, startedMs, read });
@@ -167,9 +167,9 @@ function busyProblem(request: IncomingMessage): Problem {
 }
 
 /**
- * Returns a function that records how many bytes of this request's incomplete body are held. It returns a
- * problem if the incomplete bodies of all requests are too large together. Most bodies arrive whole and cost
- * nothing here.
+ * Returns a function that records how many bytes of this request's incomplete body are in memory. That function returns
+ * an error if the incomplete bodies of all requests together exceed `partialBodyBytes`. Most bodies arrive in one
+ * chunk, and are never counted.
  */
 function trackPartialBody({ request, metrics }: NodeHttpContext): (length: number) => Problem | undefined {
   const { bodies } = metrics;
@@ -191,9 +191,9 @@ function trackPartialBody({ request, metrics }: NodeHttpContext): (length: numbe
 const emptyBuffer = Buffer.alloc(0);
 
 /**
- * Appends `chunk` to the first `length` bytes of `bytes`. A body may arrive in chunks of one byte each: a
- * list of them would take a hundred times as much memory as the body. A body that arrives whole is not
- * copied.
+ * Appends `chunk` to the first `length` bytes of `bytes`, growing the buffer if necessary. A list of chunks is avoided
+ * because a body may arrive one byte at a time, and the list would then take a hundred times the body's memory. A body
+ * that arrives in one chunk is not copied.
  */
 export function appendBytes(bytes: Buffer, length: number, chunk: Buffer): Buffer {
   if (length === 0) return chunk;
@@ -204,7 +204,7 @@ export function appendBytes(bytes: Buffer, length: number, chunk: Buffer): Buffe
   return target;
 }
 
-/** The parsed value, or a problem. */
+/** Parses a request body as JSON. Returns the error to send if the body is malformed or nested too deeply. */
 export function parseJson(bytes: Buffer): { readonly body: unknown } | Problem {
   if (
     bytes.length > httpLimits.nestingUncheckedBytes &&

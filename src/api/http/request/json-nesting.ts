@@ -1,23 +1,26 @@
 /**
- * Finds out how deep JSON nests, before it is parsed and while it still arrives. For 4 MiB of brackets the
- * parser takes about 0.4 s and, for a moment, 250 MiB, far more than for any other body of that size. A few
- * such bodies per second would block a front-end.
+ * Measures the nesting depth of a JSON text before it is parsed, even while it is still arriving. Parsing 4 MiB of
+ * brackets takes about 0.4 s and, for a moment, 250 MiB, far more than any other body of that size. A few such bodies
+ * per second would block a front-end.
  */
 
 const quote = 0x22;
 const backslash = 0x5c;
-/** `[` and `{`, `]` and `}` differ in this bit only. */
+/** The only bit in which `[` differs from `{`, and `]` from `}`. */
 const braceBit = 0x20;
 const openingBrace = 0x7b;
 const closingBrace = 0x7d;
 const comma = 0x2c;
 
-/** The depth of the members of `{"orders":[…]}`. */
+/** The nesting depth of the orders in a batch's body, `{"orders":[…]}`. */
 const memberDepth = 2;
 
 /** Checks the nesting depth of one JSON text, which may arrive in pieces. */
 export class JsonNesting {
-  /** Where a batch's list can be cut: the last comma between members that was read. 0: there was none. */
+  /**
+   * The byte offset of the last comma seen between two orders of a batch, where the list can be split. 0 if there was
+   * none yet.
+   */
   lastMemberComma = 0;
   readonly #limit: number;
   #depth = 0;
@@ -30,8 +33,8 @@ export class JsonNesting {
   }
 
   /**
-   * Whether lists and objects nest deeper than the limit. If the text is not JSON, the result means nothing.
-   * `bytes`: the text from its beginning, as far as it has arrived; only the new part is read.
+   * Whether arrays and objects nest deeper than the limit. `bytes` is all of the text that has arrived so far, of which
+   * only the new part is scanned. If the text is not JSON, the result is meaningless.
    */
   exceedsLimit(bytes: Uint8Array): boolean {
     let depth = this.#depth;

@@ -1,6 +1,6 @@
 /**
- * Lets one large body be handled at a time. Parsing one blocks the thread for tens of milliseconds, and its
- * orders take memory until they are answered. The others wait as raw bytes.
+ * A queue that lets only one large request body be handled at a time. Parsing such a body blocks the thread for tens of
+ * milliseconds, and its orders take memory until they are answered. The other bodies wait as raw bytes.
  */
 
 const limits = {
@@ -12,7 +12,7 @@ const limits = {
 
 export interface LargeBody {
   readonly bytes: number;
-  /** When the request's head had been read. */
+  /** The monotonic time at which the request's headers had been read. */
   readonly startedMs: number;
   readonly read: () => Promise<void>;
 }
@@ -21,7 +21,7 @@ export class LargeBodyQueue {
   #active = 0;
   readonly #waiting: LargeBody[] = [];
 
-  /** The bodies whose turn has not come, in order. */
+  /** The bodies that are waiting to be parsed, oldest first. */
   get waiting(): readonly Omit<LargeBody, "read">[] {
     return this.#waiting;
   }
@@ -48,7 +48,7 @@ export class LargeBodyQueue {
   async #readNow({ read }: LargeBody): Promise<void> {
     await read();
     this.#active--;
-    // Requests that arrived meanwhile are handled first.
+    // Yield to the event loop, so that requests that arrived meanwhile are handled before the next large body.
     setImmediate(() => this.#next());
   }
 }

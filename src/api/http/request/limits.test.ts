@@ -11,27 +11,35 @@ import { batchLimits, cacheLimits, httpLimits, outboxLimits, queryLimits, sessio
 const { slowAfterMs, leasedOrderMs, currentOrderMs, staleSwitches, catalogSwitches } = queryLimits;
 const { bodyBytes, ordersPerBatch, nameCodePoints } = requestLimits;
 const { readDeadlineMs, deadlineMs } = orderTimes;
-/** The largest read request: for a page of orders, with its three texts of maximum length in UTF-8. */
+/**
+ * The size of the largest read request: a query for a page of orders, with three strings of maximum length in UTF-8.
+ */
 const requestBytesMax = 3 * 4 * nameCodePoints + 64;
 
 const relations: Readonly<Record<string, boolean>> = {
-  "the largest batch fits an idle outbox": outboxLimits.pendingOrders >= ordersPerBatch,
-  "a frame of submissions fits": outboxLimits.frameBytes + bodyBytes < wireLimits.frameBytes,
-  "all that is pending can be resent at once": outboxLimits.pendingBytes < wireLimits.queuedBytes,
-  "a frame of read requests is small": queryLimits.requestsPerFrame * requestBytesMax <= 1024 * 1024,
-  "a replica that lags has a substitute in time": slowAfterMs < leasedOrderMs,
-  "there is time left to ask the leader for a barrier": leasedOrderMs < currentOrderMs,
-  "there is time left to ask several for the last known value":
+  "the largest batch does not exceed the limit on orders in flight":
+    outboxLimits.pendingOrders >= ordersPerBatch,
+  "a full frame of commands plus the largest body fits the protocol's frame limit":
+    outboxLimits.frameBytes + bodyBytes < wireLimits.frameBytes,
+  "all orders in flight fit a connection's send queue, so they can be resent at once":
+    outboxLimits.pendingBytes < wireLimits.queuedBytes,
+  "a full frame of read requests takes at most 1 MiB":
+    queryLimits.requestsPerFrame * requestBytesMax <= 1024 * 1024,
+  "an order lookup under a lease has time to switch away from a slow replica": slowAfterMs < leasedOrderMs,
+  "an order lookup that fails under a lease has time left to ask the leader": leasedOrderMs < currentOrderMs,
+  "an order lookup without a leader has time left to ask several replicas for stale data":
     currentOrderMs + slowAfterMs * (staleSwitches + 1) < readDeadlineMs,
-  "stopped catalogs leave time to ask a replica": slowAfterMs * (catalogSwitches + 1) < readDeadlineMs,
-  "stopped catalogs leave time to ask a replica for a list, too": slowAfterMs * 4 < readDeadlineMs,
-  "a valid grant is for a request that is remembered":
+  "a read that waited for stopped catalogs has time left to ask a replica":
+    slowAfterMs * (catalogSwitches + 1) < readDeadlineMs,
+  "a list request that waited for stopped catalogs has time left to ask a replica":
+    slowAfterMs * 4 < readDeadlineMs,
+  "a lease request is remembered for as long as its grant can be valid":
     cacheLimits.requestsRemembered * leaseTimes.renewEveryMs >= leaseTimes.leaseMs,
   "several clients may send the largest body at once": httpLimits.partialBodyBytes >= 8 * bodyBytes,
-  "a batch that waited is answered before its connection is closed as silent":
+  "a queued batch is answered before its connection is closed for inactivity":
     batchLimits.queuedMsMax + 2 * deadlineMs < httpLimits.connectionTimeoutMs,
-  "an acknowledgement can be decoded": sessionLimits.open <= openSequencesMax,
-  "an order's deadline comes before the connection's": deadlineMs < httpLimits.requestTimeoutMs,
+  "a session's open sequence numbers fit into one acknowledgement": sessionLimits.open <= openSequencesMax,
+  "an order's deadline is shorter than the HTTP request timeout": deadlineMs < httpLimits.requestTimeoutMs,
 };
 
 for (const [relation, holds] of Object.entries(relations)) test(relation, () => assert.ok(holds));

@@ -5,22 +5,22 @@ import { DurationHistogram } from "../../../lib/duration-histogram.ts";
 import { LargeBodyQueue } from "./large-body-queue.ts";
 import type { Problem } from "./problem.ts";
 
-/** Replies to changes of one kind. */
+/** Counts the replies to one kind of write request, by outcome. */
 export interface ChangeCounts {
   done: number;
   refused: number;
   replayed: number;
-  /** 503: certainly not executed. */
+  /** Replies with status 503: the request was certainly not executed. */
   unavailable: number;
-  /** 504: possibly executed. */
+  /** Replies with status 504: the request may have been executed. */
   unknown: number;
 }
 
-/** A metric that counts changes by their outcome. */
+/** Declares a metric that counts write requests by their outcome. */
 export interface ChangeCounter {
   readonly name: `bazaar_${string}_total`;
   readonly help: string;
-  /** The label of changes that succeeded, if it is not `done`. */
+  /** The outcome label for successful requests. The default is `done`. */
   readonly done?: string;
 }
 
@@ -28,15 +28,15 @@ export interface Metrics {
   readonly changes: ReadonlyMap<ChangeCounter, ChangeCounts>;
   /** Replies to reads. */
   readonly reads: { answered: number; unavailable: number };
-  /** Reads by how the cache was used (`X-Cache`), and leases that expired. */
+  /** Counts reads by their `X-Cache` result. `lapses` counts the leases that expired. */
   readonly cache: { hits: number; misses: number; bypasses: number; lapses: number };
   /** Requests that were malformed, unauthorized, too large and the like. */
   rejected: number;
-  /** Errors that were sent to clients. */
+  /** Counts the errors that were sent to clients, by reason. */
   readonly errors: Record<string, number>;
   /** The bytes of incomplete bodies, which json-body.ts limits, and the queue of large bodies. */
   readonly bodies: { partialBytes: number; readonly large: LargeBodyQueue };
-  /** Large replies that clients have not read yet. unread-replies.ts limits them. */
+  /** The total size of the large replies that clients have not read yet. unread-replies.ts limits it. */
   readonly replies: { unreadBytes: number };
   /** Durations of replies that the cache found by their URL, before any routing. */
   readonly cachedReplies: DurationHistogram;
@@ -47,7 +47,10 @@ export interface Metrics {
 /** Identifies a route in metrics. */
 export type MeteredRoute = { readonly method: string; readonly path: string };
 
-/** All series begin at 0, because a rate can only be computed from an existing series. */
+/**
+ * Creates a front-end's metrics. Every series is created up front with the value 0, because Prometheus can compute a
+ * rate only from an existing series.
+ */
 export function createMetrics(counters: readonly ChangeCounter[], reasons: readonly string[]): Metrics {
   const counts = (): ChangeCounts => ({ done: 0, refused: 0, replayed: 0, unavailable: 0, unknown: 0 });
   return {

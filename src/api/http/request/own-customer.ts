@@ -3,7 +3,7 @@
 import type { HttpContext } from "./http-context.ts";
 import { type Problem, problem } from "./problem.ts";
 
-/** The error for a buyer who names another customer. */
+/** Returns a 403 error if the caller is a buyer and `customer` is somebody else, and otherwise undefined. */
 export function otherCustomerProblem(http: HttpContext, customer: string | undefined): Problem | undefined {
   if (customer === undefined || isVisibleToCaller(http, { customer })) return undefined;
   return problem(
@@ -12,7 +12,10 @@ export function otherCustomerProblem(http: HttpContext, customer: string | undef
   );
 }
 
-/** A buyer sees only the rows of exactly their own name. Other callers see all. */
+/**
+ * Whether the caller may see this row. A buyer sees only rows whose customer is exactly the one in their token. Other
+ * callers see all rows.
+ */
 export function isVisibleToCaller(
   { caller: { actor } }: HttpContext,
   { customer }: { readonly customer?: string },

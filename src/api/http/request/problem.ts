@@ -1,5 +1,5 @@
 /**
- * The errors that any call may give; features describe their own. The body is always
+ * The errors that any route may return; features declare their own in addition. The body is always
  * `{"error":{"code":…,"reason":…,"message":…}}`, with further fields for some reasons.
  */
 import * as v from "valibot";
@@ -102,7 +102,10 @@ export function malformed(message: string): Problem {
   return problem("malformed", message);
 }
 
-/** `item`: the name as the client sent it. `line`: the order's line, if the order has several. */
+/**
+ * The error for an unknown item. `item` is the name as the client sent it, and `line` identifies the order line if the
+ * order has several.
+ */
 export function itemNotFound(item: string, line?: number): Problem {
   const hidden = invisibleCharacter(item);
   const why = hidden === undefined ? "" : ` That name has the invisible character ${hidden}: try without it.`;
@@ -114,12 +117,12 @@ export function orderNotFound(order: number): Problem {
   return problem("order-not-found", `There is no order ${order}.`, { order });
 }
 
-/** The reply's body. */
+/** Renders an error as the JSON body of a reply. */
 export function renderProblem({ status, reason, message, facts }: Problem): string {
   return JSON.stringify({ error: { code: status, reason, message, ...facts } });
 }
 
-/** Describes a value in a message: short, and without reading its members. */
+/** Describes a client's value briefly, for use in an error message. The contents of arrays and objects are not read. */
 export function describeValue(value: unknown): string {
   switch (typeof value) {
     case "string":
@@ -139,8 +142,8 @@ export function describeValue(value: unknown): string {
 }
 
 /**
- * The errors for a change that was certainly not executed. A client that sent a key may have sent the request
- * before: that this attempt did nothing says nothing about the earlier one.
+ * Two wordings of an error for a write request that was certainly not executed. A client that sent an idempotency key
+ * needs its own wording: it may have made an earlier attempt, which may have taken effect.
  */
 interface Unavailable {
   /** The error for a client that sent no idempotency key. */
@@ -158,9 +161,13 @@ function unavailable(why: string, reason: Reason = "unavailable"): Unavailable {
 }
 
 export const tooManyRequests = unavailable("Too many requests are under way.", "too-many-requests");
-export const noLeader = unavailable("The order service has no leader at the moment.");
-export const notSubmitted = unavailable("The order could not be sent to the order service in time.");
-export const rulesChanged = unavailable("The market has just adopted new rules.");
+export const noLeader = unavailable("The order replicas have no leader at the moment.");
+export const notSubmitted = unavailable(
+  "The request could not be sent to the leading order replica in time.",
+);
+export const rulesChanged = unavailable(
+  "The market was upgraded to a new rules version while this request was in progress.",
+);
 export const internalError = problem("internal", "The front-end failed; see its log.");
 export const changeFailed = problem(
   "internal",
@@ -172,7 +179,7 @@ export const stillStartingProblem = problem(
 );
 export const tooManyLists = problem(
   "unavailable",
-  "Too many lists are being requested, and orders have priority. Try again shortly, with one request at a time.",
+  "Too many list requests are in progress, and placing orders has priority. Try again shortly, with one request at a time.",
 );
 export const replicasTooOld = problem(
   "unavailable",
@@ -184,14 +191,14 @@ export const readTimedOut = problem(
 );
 export const noReplicaData = problem(
   "unavailable",
-  "No replica has data to show at present. Try again shortly.",
+  "No replica could answer this read, not even with stale data. Try again shortly.",
 );
 
 /** The error for a read that requires a position which no replica reached in time. */
 export function positionNotReached(position: number): Problem {
   return problem(
     "unavailable",
-    `No replica reached position ${position} in time. It may not be reached yet: try again shortly, or leave atLeast out.`,
+    `No replica reached position ${position} in time. The market may not have reached it yet: try again shortly, or leave out the atLeast parameter.`,
   );
 }
 
@@ -226,12 +233,12 @@ export const outcomeUnknown = problem(
 );
 export const sessionLost = problem(
   "unavailable",
-  "The front-end's session with the market had ended. Nothing happened; try again.",
+  "The request was refused because the front-end's session with the order replicas had expired. Nothing happened; try again.",
 );
 
 /**
- * The error if the market has not adopted this version of the rules, or its rules are not known yet. A replica of an
- * older version could not read what came later.
+ * Returns the error to send if the market has not adopted this rules version, or if its version is not known yet. Older
+ * replicas could not decode the commands and queries of newer versions.
  */
 export function unsupported(
   rules: RulesNotice | undefined,

@@ -9,7 +9,7 @@ import { createMetrics, type Metrics } from "./metrics.ts";
 
 const replyBytes = httpLimits.unreadReplyBytes / 4;
 
-/** Receives the reply's head, and reads nothing of its body. */
+/** Sends a request, and resolves once the reply's headers arrive. The reply's body is left unread. */
 function ask(port: number, method: string): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     get({ port, host: "127.0.0.1", method, agent: false }, resolve).on("error", reject);
@@ -66,7 +66,7 @@ test("a large reply to a client that has already disconnected does not count as 
   assert.equal(replies.unreadBytes, 0);
 });
 
-test("a client that pipelines many requests and reads no replies cannot use up the limit for other clients", async (t) => {
+test("a client that pipelines many requests and reads no replies cannot use up the reply memory that other clients need", async (t) => {
   const asks = 40;
   const body = "x".repeat(httpLimits.unreadReplyBytes / asks);
   let answered = 0;
@@ -85,7 +85,7 @@ test("a client that pipelines many requests and reads no replies cannot use up t
   await until("all to be forgotten", () => replies.unreadBytes === 0);
 });
 
-test("a reply sent in parts counts as unread, even while queued, until its client reads it or disconnects", async (t) => {
+test("a reply that is sent in parts counts towards the memory limit for unread replies until its client disconnects, even while queued", async (t) => {
   let ended = 0;
   const parts = [Buffer.alloc(replyBytes / 2), Buffer.alloc(replyBytes / 2)];
   const { port, replies } = await serve(t, (http) => {

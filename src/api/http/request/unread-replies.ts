@@ -1,7 +1,7 @@
 /**
- * Large replies are held in memory until their clients have taken them. All of them together have a limit, beyond which a read
- * is refused: clients that ask for long lists and never read them must not use up the front-end's memory. One connection may hold
- * only a part of it, so that a client that sends many requests at once, and reads no reply, leaves room for others.
+ * Limits the memory taken by large replies that clients have not read yet. Beyond the total limit, reads are refused,
+ * so that clients that request long lists and never read them cannot exhaust the front-end's memory. Each connection
+ * also has a smaller limit, so that one client that pipelines many requests leaves room for others.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -56,21 +56,21 @@ class UnreadReplies {
 
 const connections = new WeakMap<Socket, UnreadReplies>();
 
-/** Whether the connection is closed: no reply can arrive any more. */
+/** Whether the connection is closed, so that no reply can reach the client any more. */
 export function isDisconnected({ request, response }: RequestAndResponse): boolean {
   return response.destroyed || request.socket.destroyed;
 }
 
 /**
- * Whether a reply of this size may be sent. If so, it counts until the client has read all of it or is gone.
- * Replies to changes are always sent, because the change was executed.
+ * Whether a reply of this size may be sent. If so, its size counts as unread until the client has read all of it or has
+ * disconnected. Replies to write requests are always allowed, because the write has been executed.
  */
 export function admitReply(http: RequestAndResponse & { readonly metrics: Metrics }, bytes: number): boolean {
   const { request, response, metrics } = http;
   const { replies } = metrics;
   // A reply that is queued behind another stays entirely in memory. Otherwise the kernel's buffer takes its first part.
   const least = response.socket === null ? httpLimits.waitingReplyBytes : httpLimits.largeReplyBytes;
-  // Nothing is sent to a client that is gone, and no event would report that the reply was read.
+  // A reply to a disconnected client is not counted: nothing is sent, and no event would ever release its bytes.
   if (bytes < least || isDisconnected(http)) return true;
   const { socket } = request;
   const unread = connections.get(socket) ?? new UnreadReplies(socket, replies);

@@ -1,6 +1,6 @@
 /**
- * The kinds of fields that bodies and queries have. Names and other texts are normalised to NFC and checked against the
- * market's rules.
+ * Schemas for the fields of request bodies and query strings. Names and other strings are normalised to Unicode NFC,
+ * and checked against the market's validation rules.
  */
 import { isoTimeAdvice, parseIsoTime } from "../../../lib/iso-time.ts";
 import {
@@ -18,7 +18,7 @@ import { type Fields, field, Invalid, invalid, mustBe, type Reader } from "./rea
 const textLengthMax = requestLimits.nameCodePoints;
 const textRequirement = `a text of 1 to ${textLengthMax} characters`;
 
-/** Nearly all texts are printable ASCII, and no further rule can refuse them. */
+/** A fast path: nearly all strings are printable ASCII, and such strings need no further checks. */
 const printableAscii = new RegExp(`^[ -~]{1,${textLengthMax}}$`);
 
 function readText(value: unknown): string | Invalid {
@@ -31,7 +31,10 @@ function readText(value: unknown): string | Invalid {
   return wrong === undefined ? text : invalid(`${wrong}; it must be ${textRequirement}`);
 }
 
-/** No control characters. Unpaired surrogates are refused too, which a pattern cannot express. */
+/**
+ * The JSON Schema of a text field, which forbids control characters. Unpaired surrogates are refused too, but a pattern
+ * cannot express that.
+ */
 const textJson = {
   type: "string",
   minLength: 1,
@@ -66,14 +69,17 @@ export const sku = textSchemaWith(
   skuProblem,
 );
 
-/** A text to be stored. Surplus white space is removed, and something must be left. */
+/** The schema of a string that will be stored. Surplus white space is removed, and the rest must not be empty. */
 export const newText = textSchemaWith(
   { not: { type: "string", pattern: "^\\s*$" } },
   cleanedText,
   newTextProblem,
 );
 
-/** A name to be stored. It is cleaned like `newText`, must be usable in a URL, and must not look like an id. */
+/**
+ * The schema of an item name that will be stored. It is cleaned like `newText`, must be usable in a URL, and must not
+ * look like an id.
+ */
 export const newName = textSchemaWith(
   { not: { pattern: "^\\s*([0-9]*|\\.{1,2})\\s*$" } },
   cleanedText,
@@ -89,7 +95,7 @@ export function integerIn(minimum: number, maximum = Number.MAX_SAFE_INTEGER): R
   });
 }
 
-/** Units of one line of an order. */
+/** The schema of the number of units in one order line. */
 export const quantity = integerIn(requestLimits.quantityMin, requestLimits.quantityMax);
 
 export const price = integerIn(0, requestLimits.priceMinorMax);
@@ -113,7 +119,7 @@ export const time = field({ type: "string", format: "date-time" }, (value) => {
   return ms ?? invalid(`${isoTimeAdvice}; got ${describeValue(value)}`);
 });
 
-/** Any text, such as a cursor. */
+/** The schema of a string without restrictions, such as a cursor. */
 export const anyText = field({ type: "string" }, (value) =>
   typeof value === "string" ? value : mustBe("a text", value),
 );

@@ -1,6 +1,6 @@
 /**
- * Schemas of requests, built on Valibot. One schema gives a value's type, its JSON Schema for the API's description, its
- * normal form, and the message for a wrong value. Nothing is coerced.
+ * Building blocks for request schemas, on top of Valibot. One schema provides a value's TypeScript type, its JSON
+ * Schema for OpenAPI, its normalised form, and the error message for an invalid value. Types are never coerced.
  */
 import * as v from "valibot";
 import { describeValue, malformed, type Problem } from "../request/problem.ts";
@@ -8,11 +8,11 @@ import { describeValue, malformed, type Problem } from "../request/problem.ts";
 /** A schema that validates an unknown value and produces a `T`. */
 export type Reader<T = unknown> = v.GenericSchema<unknown, T>;
 
-/** Schemas by the names of their fields. */
+/** The schemas of an object's fields, keyed by field name. */
 export type Entries = v.ObjectEntries;
 export type ValuesOf<E extends Entries> = v.InferOutput<v.ObjectSchema<E, undefined>>;
 
-/** An object of a request's body. */
+/** A JSON object in a request's body, not yet validated. */
 export type Fields = Readonly<Record<string, unknown>>;
 
 export const optional = v.exactOptional;
@@ -21,7 +21,10 @@ export function isFields(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Why a value is refused. `path` names the value, such as `lines[0].quantity`; it is empty for the whole body. */
+/**
+ * A validation error. `explain` builds its message from the path of the invalid value, such as `lines[0].quantity`. The
+ * path is empty for the whole body.
+ */
 export class Invalid {
   readonly explain: (path: string) => string;
 
@@ -30,7 +33,10 @@ export class Invalid {
   }
 }
 
-/** `text` follows the value's name: "must be a text". For a whole body it is a sentence of its own. */
+/**
+ * Creates a validation error. The message is the field's path followed by `text`, such as "must be a text". An error
+ * about the whole body has no path, so `text` must then be a complete sentence.
+ */
 export const invalid = (text: string): Invalid => new Invalid((path) => `${path} ${text}`.trimStart());
 
 export const mustBe = (what: string, value: unknown): Invalid =>
@@ -38,7 +44,7 @@ export const mustBe = (what: string, value: unknown): Invalid =>
 
 const fieldPath = (path: string, name: string): string => (path === "" ? name : `${path}.${name}`);
 
-/** The error for a field that the object at the path lacks. The message says what the field must be. */
+/** The validation error for a required field that is missing. The message says what the field must be. */
 export function missingField(name: string, schema: v.GenericSchema): Invalid {
   return new Invalid((path) => {
     const read = readValue(schema, undefined, fieldPath(path, name));
@@ -73,7 +79,10 @@ function readFunctionOf<T>(schema: v.GenericSchema<unknown, T>): Read<T> {
   return (readFunctions.get(schema) as Read<T> | undefined) ?? byValibot;
 }
 
-/** Makes a schema from a read function. `json` is the JSON Schema of what `read` accepts, and may contain other readers. */
+/**
+ * Makes a schema from the validation function `read`. `json` is the JSON Schema of what `read` accepts, and may contain
+ * other schemas of this module.
+ */
 export function field<T>(json: Fields, read: Read<T>): Reader<T> {
   const step = v.rawTransform<unknown, T>(({ dataset, addIssue, NEVER }) => {
     const output = read(dataset.value);
@@ -86,7 +95,10 @@ export function field<T>(json: Fields, read: Read<T>): Reader<T> {
   return schema;
 }
 
-/** Checks or converts what the schema has read, for example a combination of fields. */
+/**
+ * Returns a schema that passes the output of `schema` through `read`, which converts it or checks it further, for
+ * example for a valid combination of fields.
+ */
 export function convert<T, U>(schema: Reader<T>, read: (value: T) => U | Invalid): Reader<U> {
   const readFirst = readFunctionOf(schema);
   return field({ extends: schema }, (value) => {
@@ -95,12 +107,18 @@ export function convert<T, U>(schema: Reader<T>, read: (value: T) => U | Invalid
   });
 }
 
-/** Adds keywords to the published schema. One with a `title` is published once, under that name. */
+/**
+ * Adds JSON Schema keywords to the schema's OpenAPI description. A schema with a `title` is published once, as a named
+ * component.
+ */
 export function annotate<T>(schema: Reader<T>, json: Fields): Reader<T> {
   return publishAs(schema, { ...json, extends: schema });
 }
 
-/** Publishes `json` instead of the schema's own description. A test must show that both accept the same. */
+/**
+ * Returns a schema that validates like `schema`, but appears in OpenAPI as `json`. A test must show that both accept
+ * the same values.
+ */
 export function publishAs<T>(schema: Reader<T>, json: Fields): Reader<T> {
   return field(json, readFunctionOf(schema));
 }
@@ -108,9 +126,13 @@ export function publishAs<T>(schema: Reader<T>, json: Fields): Reader<T> {
 export const describe = <T>(description: string, schema: Reader<T>): Reader<T> =>
   annotate(schema, { description });
 
-/** An object with these fields and no others. `what` names it in messages: "an order". */
+/**
+ * The schema of an object with these fields and no others. `what` names the object in error messages, such as "an
+ * order".
+ */
 export function object<const E extends Entries>(what: string, entries: E): Reader<ValuesOf<E>> {
-  // A mask of the given fields saves looking up the absent ones, which is slow. Beyond 32 fields, several share a bit.
+  // A bit mask of the fields that are present avoids looking up the absent ones, which is slow. Beyond 32 fields,
+  // several share a bit.
   const known = new Map(Object.keys(entries).map((name, i) => [name, 1 << i]));
   const required = Object.entries(entries).filter(([, { type }]) => type !== "exact_optional");
   const listed = known.size === 0 ? "there are none" : `known: ${[...known.keys()].join(", ")}`;
@@ -130,7 +152,7 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
       );
     }
     let givenBits = 0;
-    // A misspelt name is reported before the field that seems to be missing because of it.
+    // Check for unknown fields first, so that a misspelt field is reported as unknown and not as missing.
     for (const name in value) {
       const bit = known.get(name) ?? 0;
       givenBits |= bit;
@@ -150,7 +172,10 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
   });
 }
 
-/** A list of `min` to `max` members. `what` names them in messages, such as "lines". The length is checked before any member. */
+/**
+ * The schema of an array of `min` to `max` elements. `what` names the elements in error messages, such as "lines". The
+ * length is checked before any element.
+ */
 export function list<T>(what: string, member: Reader<T>, max: number, min = 1): Reader<readonly T[]> {
   const read = readFunctionOf(member);
   return field({ type: "array", minItems: min, maxItems: max, items: member }, (value) => {

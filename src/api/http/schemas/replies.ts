@@ -1,4 +1,7 @@
-/** Schemas of replies, for the API's description. Replies may gain fields, so objects allow more than they list. */
+/**
+ * Building blocks for the reply schemas in the OpenAPI document. Replies may gain fields in later versions, so objects
+ * allow additional properties.
+ */
 import * as v from "valibot";
 import { annotate, type Entries, field, type Reader } from "./reader.ts";
 
@@ -16,7 +19,7 @@ export function reply(required: Entries, optional: Entries = {}): Reader {
   return v.object({ ...required, ...Object.fromEntries(others) });
 }
 
-/** The schema is published once, under this name. */
+/** Gives a schema a name, so that OpenAPI defines it once and refers to it elsewhere. */
 export const namedSchema = <T>(title: string, schema: Reader<T>): Reader<T> => annotate(schema, { title });
 
 /** Wraps a JSON Schema that is published exactly as given. It may contain other schemas. */
@@ -26,6 +29,9 @@ export const rawJsonSchema = (json: Readonly<Record<string, unknown>>): Reader =
 export const data = (schema: Reader): Reader => reply({ data: schema });
 export const page = (row: Reader): Reader => reply({ data: array(row) }, { next: string });
 
-/** These two schemas refer to unions that are assembled from the declarations of all features. */
+/**
+ * `anyError` and `anyChange` refer to the unions of all errors and all changes, which are assembled from the features'
+ * declarations.
+ */
 export const anyError = rawJsonSchema({ $ref: "#/components/schemas/Error" });
 export const anyChange = rawJsonSchema({ $ref: "#/components/schemas/Change" });

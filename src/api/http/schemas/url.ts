@@ -16,10 +16,7 @@ import {
   type ValuesOf,
 } from "./reader.ts";
 
-/**
- * The path, its last part as sent, and the query. Routers decode the path; handlers report what is wrong with
- * it.
- */
+/** Splits a URL into its path, the path's last segment, and the query string. Nothing is decoded or validated here. */
 export function splitUrl(url: string): {
   readonly path: string;
   readonly segment: string;
@@ -56,12 +53,15 @@ function decodeComponent(text: string): string | undefined {
 const malformedEscape = (place: string, text: string): Problem =>
   malformed(`the ${place} has a malformed %-escape in ${describeValue(text)}; escape a percent sign as %25`);
 
-/** A part of a path, decoded. */
+/** Percent-decodes one path segment. Returns an error if it has a malformed escape. */
 export function readSegment(text: string): string | Problem {
   return (text.includes("%") ? decodeComponent(text) : text) ?? malformedEscape("path", text);
 }
 
-/** Reads what follows the question mark. All parameters are optional; those made by `repeatedParameter` may be given several times. */
+/**
+ * Returns a function that parses and validates a query string. All parameters are optional. Only those declared with
+ * `repeatedParameter` may be given several times.
+ */
 export function queryReader<E extends Entries>(
   entries: E,
 ): (text: string) => { readonly value: ValuesOf<E> } | Problem {
@@ -105,16 +105,16 @@ export const repeatedParameter = <T>(
 
 export const allDigits = /^[0-9]+$/;
 
-/** Integers have one spelling: `1`, neither `01` nor `+1`. */
+/** Matches the only accepted spelling of an integer: `1`, but neither `01` nor `+1`. */
 const canonicalInteger = /^(?:0|[1-9][0-9]{0,15})$/;
 
-/** The number that has these decimal digits. Undefined if the spelling is wrong, or the number too large. */
+/** Parses a non-negative decimal integer. Returns undefined if it has a sign or leading zeros, or is too large. */
 export function parseDigits(digits: string): number | undefined {
   const number = canonicalInteger.test(digits) ? Number(digits) : Number.NaN;
   return Number.isSafeInteger(number) ? number : undefined;
 }
 
-/** An integer in a query. */
+/** The schema of an integer query parameter. */
 export function queryInteger(minimum: number, maximum = Number.MAX_SAFE_INTEGER): Reader<number> {
   return field({ type: "integer", minimum, maximum }, (value) => {
     const text = String(value);
@@ -125,7 +125,7 @@ export function queryInteger(minimum: number, maximum = Number.MAX_SAFE_INTEGER)
   });
 }
 
-/** `true` or `false` in a query. */
+/** The schema of a query parameter that is `true` or `false`. */
 export const queryBoolean = field({ type: "boolean" }, (value) =>
   value === "true" || value === "false" ? value === "true" : mustBe("true or false", value),
 );

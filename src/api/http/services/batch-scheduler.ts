@@ -1,35 +1,47 @@
 /**
- * Batches are submitted in parts and take turns, so that single orders do not wait behind them. Amounts are units of
- * work (market/values/work.ts). Times are monotonic milliseconds.
+ * Schedules batches of orders. Batches are submitted in parts and take turns, so that individual orders do not wait
+ * behind them. "Work" is the estimated cost of applying commands (market/values/work.ts). Times are monotonic
+ * milliseconds.
  */
 
 import type { UnfinishedWork } from "../../../lib/pacing.ts";
 
 /** A batch that has begun and is not answered yet. All its orders must be submitted by its deadline. */
 export interface AdmittedBatch extends UnfinishedWork {
-  /** The work that has no result yet. */
+  /** The estimated work of the batch's orders that have no result yet. */
   unfinishedWork: number;
 }
 
 export interface BatchScheduler {
   /** Whether new batches must be refused at present. */
   readonly full: boolean;
-  /** How much work the next part of a batch should have. */
+  /** The target size of a batch's next part, in units of estimated work. */
   readonly partWork: number;
   /** Yields to other requests. To be awaited between the steps of reading a batch's body, and of sending its reply. */
   readonly pause: () => Promise<void>;
-  /** The deadline of a batch whose request came at `startedMs` and waited until `turnMs`. */
+  /** Returns the deadline of a batch whose request arrived at `startedMs` and was queued until `turnMs`. */
   deadline(startedMs: number, turnMs: number): number;
-  /** Admits a batch whose request came at `startedMs` and waited until `turnMs`. The caller has checked `full`. */
+  /**
+   * Admits a batch whose request arrived at `startedMs` and was queued until `turnMs`. The caller must have checked
+   * `full`.
+   */
   begin(work: number, startedMs: number, turnMs?: number): AdmittedBatch;
-  /** Resolves when a part may be submitted. All of its work must be given back with `release`. */
+  /**
+   * Reserves capacity for one part of a batch, and resolves when the part may be submitted. All of the reserved `work`
+   * must later be returned with `release`.
+   */
   reserve(work: number): Promise<void>;
-  /** Gives back some or all of the reserved work. */
+  /** Returns some or all of the capacity that was taken with `reserve`. */
   release(batch: AdmittedBatch, work: number): void;
-  /** Must be called once for every batch that has begun. */
+  /** Marks a batch as finished. Must be called once for every batch that `begin` returned. */
   end(batch: AdmittedBatch): void;
-  /** Shortens the pauses for a while. To be called when a client abandons its batch, which it may send again. */
+  /**
+   * Shortens the pauses between batch parts for a while. Call this when a client disconnects from an unanswered batch,
+   * which it may send again.
+   */
   hurry(): void;
-  /** Reports that the market has not answered an order in time. Waiting batches then get no extra time. */
+  /**
+   * Reports that the market has not answered an order in time. The deadlines of queued batches are then not extended.
+   */
   markUnanswered(): void;
 }

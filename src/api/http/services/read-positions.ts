@@ -1,26 +1,30 @@
 /**
- * The two sources of a read position. A read is linearizable if it is answered from a state at or after that position.
- * Times are monotonic milliseconds.
+ * The two ways to get a read position: from the leader, or from the front-end's lease. A read is linearizable if it is
+ * answered from a state at or after that log position. Times are monotonic milliseconds.
  */
 
 import type { ItemId, Position } from "../../../lib/units.ts";
 
 /** Gets read positions from the leader, at the cost of a round trip that concurrent reads share. */
 export interface LeaderBarriers {
-  /** Calls `then` exactly once. The position is undefined if no leader answers by the deadline, or too many reads wait. */
+  /**
+   * Calls `then` exactly once with the read position. The position is undefined if no leader answers by the deadline,
+   * or if too many reads are waiting.
+   */
   getPosition(deadlineMs: number, then: (at: Position | undefined) => void): void;
 }
 
 /** Lets uncached reads skip the leader's barrier while the lease is valid. */
 export interface HeldLease {
   /**
-   * Finds the position for a read that began before `nowMs`. Calls exactly one of the two functions, at once or within
-   * the length of a lease.
+   * Finds the read position for a read that began before `nowMs`. Calls either `current` with the position or
+   * `leaseLost`, at once or within one lease period.
    */
   whenCurrent(nowMs: number, current: (at: Position) => void, leaseLost: () => void): void;
   /**
-   * Wraps the callback of a query at the position that `whenCurrent` gave in this turn of the event loop. The returned
-   * function must be called once. If the lease ends before that, `leaseLost` is called instead of `answered`.
+   * Guards a query's callback against the loss of the lease. The query must use the position that `whenCurrent` gave in
+   * this turn of the event loop. Call the returned function once, with the answer. If the lease ends before that,
+   * `leaseLost` is called instead of `answered`.
    */
   whileHeld<Answer extends unknown[]>(
     answered: (...answer: Answer) => void,
@@ -30,8 +34,9 @@ export interface HeldLease {
   isAppended(nowMs: number, at: Position): boolean;
   readonly cache: {
     /**
-     * Whether none of these items was invalidated after `at`, and, with `isList`, no item may have joined a list. Valid
-     * only in the turn of the event loop in which `whenCurrent` gives a position.
+     * Whether none of these items was invalidated after position `at`. With `isList`, it also requires that no item may
+     * have been added to a list since then. The result is valid only in the turn of the event loop in which
+     * `whenCurrent` gives a position.
      */
     isUnchanged(at: Position, items: readonly ItemId[], isList: boolean): boolean;
   };

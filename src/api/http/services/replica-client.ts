@@ -19,16 +19,17 @@ export type ReadResult =
   | { readonly kind: "failed"; readonly code: FailureCode };
 
 /**
- * Who may answer:
+ * Which process may answer a query:
  * - `leader`: only the leader.
  * - `replica`: any replica.
  * - `catalog`: a catalog, or any replica if no catalog works.
  * - `list`: a catalog if the list is of items, then a follower. The leader comes last, because it has urgent work.
- * - a number: only the process on this link. The read fails as soon as that process cannot answer.
+ * - a number: only the process on the connection with that number. The read fails as soon as that process cannot
+ *   answer.
  */
 export type Recipient = "leader" | "replica" | "catalog" | "list" | number;
 
-/** `fromCatalog`: whether a catalog answered, and not a replica. */
+/** Receives the result of a query. `fromCatalog` is true if a catalog answered, and false if a replica did. */
 export type OnAnswer = (found: ReadResult, fromCatalog: boolean) => void;
 
 export type Outcome =
@@ -42,13 +43,16 @@ export type Admission = "open" | "full" | "leaderless";
 /** How the submission of a command ended. */
 export interface SubmissionResult {
   readonly outcome: Outcome;
-  /** `maybeExecuted`: an attempt ended without a known result, so it may have executed the command. */
+  /**
+   * `maybeExecuted` is true if some attempt to submit the command ended without a known result, and so may have
+   * executed it.
+   */
   readonly pending: { readonly maybeExecuted: boolean };
 }
 
 export type OnSettled = (result: SubmissionResult, nowMs: number) => void;
 
-/** Finds the leader, and resends requests after a failover. */
+/** The front-end's client for the order replicas. It finds the leader, and resends requests after a failover. */
 export interface ReplicaClient {
   /** The current leader, if one is known. */
   readonly leader:
@@ -64,24 +68,31 @@ export interface ReplicaClient {
   readonly rules: RulesNotice | undefined;
   /** The latest access-control notice received from any replica. */
   readonly gate: GateNotice;
-  /** Whether an order's lines can have several parts, as the leader last reported. */
+  /**
+   * Whether an order line can draw on several stocks, because the market has bundles or locations, as the leader last
+   * reported.
+   */
   readonly hasParts: boolean;
   /** Whether a feature has background work for front-ends, as the leader last reported. */
   readonly hasWork: boolean;
   /**
-   * Whether background work can stop polling for changes. The leader has seen none for some seconds, and will report
-   * the next one.
+   * Whether background tasks can stop polling the change feed. This is true when the leader has seen no change for some
+   * seconds, and has promised to report the next one.
    */
   readonly isWorkIdle: boolean;
-  /** Whether all replicas in `reached` know this version of the protocol. */
+  /** Whether all connected replicas (`reached`) support this protocol version. */
   understand(protocol: number): boolean;
-  /** Calls `then` once `rules` is known, or once a leader has been missing for so long that orders are refused. */
+  /**
+   * Calls `then` once the market's rules version is known, or once there has been no leader for so long that orders are
+   * refused.
+   */
   whenRulesKnown(then: () => void): void;
   /** Whether this many further orders may be submitted now. */
   admission(nowMs: number, orders: number): Admission;
   /**
-   * Sends an encoded command to the leader. The caller has checked `admission`. `settled` is called exactly once, by the
-   * deadline for orders. `toClaim`: the items that the command changes, if it names them all.
+   * Sends an encoded command to the leader. The caller must have checked `admission`. `settled` is called exactly once,
+   * by the deadline for orders. `toClaim` lists the items that the command changes, if all of them are known, so that
+   * the cache can acknowledge their invalidation in advance.
    */
   submit(
     nowMs: number,

@@ -2,16 +2,22 @@
 
 import type { SessionId } from "../../../lib/units.ts";
 
-/** Every allocated sequence must be passed to `markDelivered` or `keepAnswer` when its request ends. */
+/**
+ * A front-end's session with the market, which numbers its requests. When a request ends, each of its sequence numbers
+ * must be passed to `markDelivered` or `keepAnswer`.
+ */
 export interface OpenSession {
   readonly id: SessionId;
-  /** Allocates `count` consecutive sequences, one by default, and returns the first. */
+  /** Allocates `count` consecutive sequence numbers, one by default, and returns the first. */
   allocate(count?: number): number;
-  /** Lets the market forget the reply: it was delivered, or the command was certainly not executed. */
+  /**
+   * Lets the market drop the stored reply for this sequence number, because it was delivered or the command was
+   * certainly not executed.
+   */
   markDelivered(sequence: number): void;
   /**
-   * Makes the market keep the reply, because the client may repeat the request. Has no effect if the market was already
-   * told to forget the reply.
+   * Makes the market keep the stored reply for this sequence number, because the client may repeat the request. Has no
+   * effect if the market was already told to drop that reply.
    */
   keepAnswer(sequence: number): void;
 }

@@ -13,7 +13,7 @@ import type { ReplicaClient } from "../services/replica-client.ts";
 import type { SessionSource } from "../services/sessions.ts";
 import type { IdempotencyKeys } from "./idempotency-keys.ts";
 
-/** Describes how a refusal becomes an HTTP error. */
+/** Describes how the market's refusal of a command is rendered as an HTTP error. */
 export interface RefusalView<R> {
   readonly status: number;
   /** Says when the refusal occurs, in complete sentences. The API reference shows it. */
@@ -21,7 +21,7 @@ export interface RefusalView<R> {
   readonly message: string | { of(refusal: R, context: ViewContext): string }["of"];
   /** The schemas of the error's further fields. Their values are the refusal's fields of the same names. */
   readonly facts?: Entries;
-  /** Computes the values of `facts`, instead of copying them from the refusal. */
+  /** Computes the values of the error's further fields (`facts`), instead of copying them from the refusal. */
   values?(refusal: R): Readonly<Record<string, Facts[string] | undefined>>;
   /** Returns header names and values, alternating in a flat list. */
   headers?(refusal: R): readonly string[];
@@ -31,11 +31,12 @@ export interface RefusalView<R> {
 
 /** Describes how a reply of the market becomes an HTTP body. */
 export interface ReplyView<R> {
-  /** The JSON of `data`. */
+  /** Renders the JSON for the `data` field of the HTTP reply. */
   show(reply: R, context: ViewContext): string;
   /**
-   * Fills in the fields that a replayed reply lacks, because the market does not store them with it. It reads a state
-   * of this freshness, and calls `then` exactly once: with `undefined` if no replica answers.
+   * Completes the stored reply of a repeated request, by reading the fields that the market does not store with it from
+   * a replica. `freshness` says how recent that replica's state must be. Calls `then` exactly once, with `undefined` if
+   * no replica answers.
    */
   complete?(
     reply: R,
@@ -45,7 +46,9 @@ export interface ReplyView<R> {
   ): void;
 }
 
-/** Describes a reply that names an earlier order, which the client gets as it was placed. */
+/**
+ * Describes a reply that refers to an existing order by number. The client is sent that order as it was when placed.
+ */
 interface OrderView<R> {
   order(reply: R): OrderNumber;
 }
@@ -67,7 +70,7 @@ export interface ChangeContext {
   readonly idempotencyKeys: IdempotencyKeys;
   readonly renderer: Renderer;
   readonly metrics: Metrics;
-  /** Whether the market has a token. */
+  /** Whether the market is configured with a bearer token (`BAZAAR_TOKEN`). */
   readonly hasToken: boolean;
   readonly views: Views;
   /** Monotonic milliseconds. */

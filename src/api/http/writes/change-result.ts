@@ -1,4 +1,7 @@
-/** Determines the outcome of a change (an order, a cancellation, an edit of an item), and renders it for the client. */
+/**
+ * Determines the outcome of a write request (such as an order, a cancellation or an edit of an item), and renders it
+ * for the client.
+ */
 
 import type { Command, Decision, Refusal, Reply } from "../../../app/schema.ts";
 import { schema } from "../../../app/schema.ts";
@@ -26,21 +29,21 @@ import { keyReused, type RequestIdentity } from "./request-identity.ts";
 
 const keyExpired = problem(
   "idempotency-key-expired",
-  "This Idempotency-Key is too old: it is no longer known whether its request was executed. Look for the order, then choose another key.",
+  "This Idempotency-Key is too old: it is no longer known whether its request was executed. Check whether the order exists before you retry with a new key.",
 );
 
 const scratch = new ByteWriter(16 * 1024);
 
-/** The encoded command, in a buffer of exactly its size. */
+/** Encodes a command into a new buffer of exactly the encoded size. */
 export function encode(command: Command): Uint8Array {
   scratch.reset();
   schema.command.write(scratch, command);
   return scratch.copy();
 }
 
-/** Where a change was decided and whether it succeeded, without its result. */
+/** The log position of a write request and whether it succeeded, without the reply's content. */
 export interface ChangeStatus {
-  /** The log position at which it was decided. Undefined if the market did not answer. */
+  /** The log position at which the market decided the request. Undefined if the market did not answer. */
   readonly position?: Position;
   readonly replayed: boolean;
   /** Set if the result shows an order that another request has placed. */
@@ -48,14 +51,14 @@ export interface ChangeStatus {
   readonly problem?: Problem;
 }
 
-/** The result of a change, for its client. */
+/** The outcome of a write request: the market's reply, or the error to send to the client. */
 export type ChangeResult = ChangeStatus &
   (
     | { readonly kind: "done"; readonly reply: Decision }
     | { readonly kind: "problem"; readonly problem: Problem }
   );
 
-/** The number of the order that a change has placed, cancelled or returned. */
+/** Returns the number of the order that a write request placed, cancelled or returned, if there is one. */
 export function orderNumberOf(result: ChangeResult): number | undefined {
   return result.kind === "done" && "order" in result.reply ? result.reply.order.number : undefined;
 }
@@ -84,7 +87,7 @@ function replyView({ views }: ViewContext, { kind }: Decision): ReplyView<Decisi
   return views.replies[kind] as ReplyView<Decision> | undefined;
 }
 
-/** The JSON of a change's result, as a whole reply or as an element of a batch's reply. */
+/** Renders a successful write's result as JSON, for a whole reply or for one element of a batch's reply. */
 export function renderResult(
   context: ViewContext,
   { reply }: Extract<ChangeResult, { kind: "done" }>,
@@ -93,8 +96,8 @@ export function renderResult(
 }
 
 /**
- * Builds the error for a refusal. If the client chose its key, the message adds that the key will always return this
- * answer. With a key that the front-end issued, the original message is repeated unchanged.
+ * Builds the error for a refused command. If the client chose its own idempotency key, the message adds that this key
+ * will always return this refusal. With a key that the front-end issued, the message is unchanged.
  */
 function refusalProblem(context: ChangeContext, { keyChosen }: RequestIdentity, refusal: Refusal): Problem {
   const problem = explainRefusal(context, refusal);
@@ -103,7 +106,10 @@ function refusalProblem(context: ChangeContext, { keyChosen }: RequestIdentity, 
   return { ...problem, message };
 }
 
-/** Calls `then` exactly once: usually before this returns, later if an order has to be fetched. */
+/**
+ * Converts the outcome of a submitted command to the result for the client. Calls `then` exactly once: usually before
+ * returning, but later if an order has to be fetched from a replica.
+ */
 export function determineResult(
   context: ChangeContext,
   { outcome, pending }: SubmissionResult,
@@ -115,7 +121,8 @@ export function determineResult(
   if (reply?.kind === "replayed") {
     const { position } = reply.answer;
     const earlier = earlierOrder(context, reply.answer.outcome) ?? reply.answer.outcome;
-    // The read must be as new as the repeated request, so that it sees any erasure before that request.
+    // Read at or after the position of the repeated request, so that customer data that was erased before it stays
+    // hidden.
     const freshness = { kind: "at-least", position: reply.position } as const;
     const repeat = (whole: Decision | undefined): void =>
       // If the reply cannot be completed, the change was still executed. A retry with the same key returns its result.
@@ -132,7 +139,7 @@ export function determineResult(
   } else if (reply?.kind === "too-old")
     then(tooOldResult(context, identity, reply.position, pending.maybeExecuted));
   else if (reply?.kind === "refused" && schema.isTransient(reply)) {
-    // This refusal says nothing about an earlier attempt, and the same key may succeed later.
+    // A transient refusal says nothing about an earlier attempt, and a retry with the same idempotency key may succeed.
     then(failedResult(pending.maybeExecuted ? outcomeUnknown : explainRefusal(context, reply.refusal)));
   } else if (reply !== undefined) {
     const { position } = reply;
@@ -171,15 +178,15 @@ function resultOf(
     const problem = refusalProblem(context, identity, reply.refusal);
     return { kind: "problem", problem, position, replayed: false };
   }
-  // Without a view, the leader answered a different command, which says nothing about the fate of this one.
+  // A kind of reply that has no view must belong to a different command, so this command's outcome is unknown.
   if (!(reply.kind in context.views.replies)) return failedResult(outcomeUnknown);
   return { kind: "done", reply: reply as Decision, position, replayed: false };
 }
 
 /**
- * The market no longer has the answer. `maybeExecuted`: an earlier attempt may have been executed before its
- * answer was forgotten. But if the request has the form of rules that the market has replaced, "too old"
- * means that it was never executed and never will be.
+ * Handles the reply "too old", which means that the market no longer stores the request's reply. `maybeExecuted` says
+ * that an earlier attempt may have been executed. One exception: if the request's id has the format of rules version 1,
+ * and the market has since upgraded, the request was never executed and never will be.
  */
 function tooOldResult(
   context: ChangeContext,
@@ -194,9 +201,10 @@ function tooOldResult(
 }
 
 /**
- * A repeated answer contains only the order's number. The client is told the same as the first time, even if
- * the order was cancelled since. So any replica that has reached the position can answer, and the leader is
- * spared the orders of whole batches. With `isCurrent`, a placed order has its cancellation and returns.
+ * Rebuilds the reply to a repeated request by reading the order, because the stored reply has only the order's number.
+ * The client gets the same reply as the first time, even if the order was cancelled since. So any replica that has
+ * reached the position can answer, and the leader need not resend the orders of whole batches. With `isCurrent`, a
+ * placed order is shown with its later cancellation and returns.
  */
 function fetchOrder(
   context: ChangeContext,
@@ -224,16 +232,16 @@ function fetchOrder(
 }
 
 /**
- * Whether the reply includes the request's key. No key is issued for a request that was certainly not
- * executed.
+ * Whether the reply gets an `Idempotency-Key` header. No key is issued for a request that was certainly not executed.
  */
 function includesKey(identity: RequestIdentity, status: number): boolean {
   return identity.keySent || status !== 503;
 }
 
 /**
- * Tells the session how a request ended. A client that has the key and lacks an answer may repeat the whole
- * request. So if any change has no answer, the answers of all its sequences are kept.
+ * Tells the session whether the market must keep the stored replies of a finished request. A client that has the
+ * idempotency key and is missing any result may repeat the whole request. So if any command has no result, the replies
+ * of all the request's commands are kept.
  */
 export function settleSequences(
   identity: RequestIdentity,
@@ -250,7 +258,10 @@ export function settleSequences(
   }
 }
 
-/** Headers with the request's key and the log position. */
+/**
+ * Builds the reply headers of a write request: its idempotency key, its log position, and whether the reply is a
+ * replay.
+ */
 export function changeHeaders(
   identity: RequestIdentity,
   status: number,
@@ -264,7 +275,7 @@ export function changeHeaders(
   return headers;
 }
 
-/** Counts the result among the changes of its kind. */
+/** Increments the counter for this write request's outcome. */
 export function countResult(counts: ChangeCounts, { replayed, isEarlier, problem }: ChangeStatus): void {
   if (replayed || isEarlier) counts.replayed++;
   else if (problem === undefined) counts.done++;
@@ -274,8 +285,8 @@ export function countResult(counts: ChangeCounts, { replayed, isEarlier, problem
 }
 
 /**
- * Refuses well-formed changes. Without a leader or capacity they count as unavailable, like changes that
- * failed after they were submitted.
+ * Refuses a well-formed write request that contains `changes` commands. With a 503 (no leader or no capacity), each
+ * command counts as unavailable in the metrics, like one that failed after it was submitted.
  */
 export function rejectChange(
   context: ChangeContext,

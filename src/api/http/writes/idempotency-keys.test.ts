@@ -12,7 +12,7 @@ const others = new IdempotencyKeys("cd".repeat(32));
 const session = sessionId(3);
 const content: Hash128 = [1, 2, 3, 4];
 
-test("any front-end of the cluster can read the session, first sequence and count from an issued key", () => {
+test("any front-end of the cluster can decode the session, first sequence number and order count from an issued idempotency key", () => {
   const another = new IdempotencyKeys(secret);
   const numbers = fc.integer({ min: 1, max: 2 ** 50 });
   fc.assert(
@@ -29,21 +29,21 @@ test("any front-end of the cluster can read the session, first sequence and coun
   );
 });
 
-test("a batch's key is valid for that batch only", () => {
+test("an idempotency key issued for a batch is not valid for another batch, for a single order or in another cluster", () => {
   const key = keys.issueBatch(session, 17, 2, content);
   assert.equal(keys.read(key, [1, 2, 3, 5]).kind, "other-batch");
   assert.equal(keys.read(key, "single").kind, "other-batch");
   assert.equal(others.read(key, content).kind, "other-batch");
 });
 
-test("an issued key's tag is a slice of the HMAC-SHA256 of its block of sequences", () => {
+test("the tag in an issued idempotency key is 8 hex digits of an HMAC-SHA256 that eight consecutive sequence numbers share", () => {
   const tags = createHmac("sha256", Buffer.from(secret, "hex")).update("one:3:2").digest("hex");
   for (let i = 0; i < 8; i++)
     assert.equal(keys.issue(session, 16 + i), `bz-3-${16 + i}-${tags.slice(i * 8, i * 8 + 8)}`);
   assert.equal(new Set(Array.from({ length: 64 }, (_, i) => keys.issue(session, i).slice(-8))).size, 64);
 });
 
-test("a key of another cluster, of another sequence or with another tag is malformed", () => {
+test("an issued idempotency key is refused as malformed if it is from another cluster, or its session, sequence number or tag was altered", () => {
   const key = keys.issue(session, 17);
   const forged = [
     others.issue(session, 17),
@@ -56,7 +56,7 @@ test("a key of another cluster, of another sequence or with another tag is malfo
   for (const text of forged) assert.equal(keys.read(text, "single").kind, "malformed", text);
 });
 
-test("a key of visible ASCII characters that was not issued is accepted as client-chosen, quoted or not", () => {
+test("an idempotency key of visible ASCII characters without the prefix bz- is accepted as chosen by the client, quoted or not", () => {
   for (const text of ["a", "7", "BZ-1-2-3", "x".repeat(255), "~!@#", '"a', 'a"b"'])
     assert.deepEqual(keys.read(text, "single"), { kind: "chosen", key: { text, quoted: false } });
   const quoted = {
@@ -71,14 +71,17 @@ test("a key of visible ASCII characters that was not issued is accepted as clien
     assert.equal(keys.read(text, "single").kind, "malformed", text);
 });
 
-/** The id of the order at this index, for a client's own key. `text` is the key as the client sent it. */
+/**
+ * Returns the request id that a client-chosen idempotency key gives to the order at `index`. `text` is the key as the
+ * client sent it.
+ */
 function idOf(text: string, version: number, of: KeyedContent = "single", index = 0, earlierKeys = false) {
   const quoted = text.startsWith('"');
   const key = { text: quoted ? text.slice(1, -1) : text, quoted };
   return chosenKeyIds(key, of, { version, earlierKeys })(index);
 }
 
-test("quoted and unquoted keys give the same request id, which never collides with the ids of a batch's orders", () => {
+test("the quoted and unquoted forms of an idempotency key give the same request id, and different keys give different ids", () => {
   const id = idOf("k", 2);
   assert.deepEqual(idOf('"k"', 2), id);
   assert.deepEqual(idOf("k", 2, content, 1), { ...id, batch: { place: 1, content } });
@@ -87,7 +90,7 @@ test("quoted and unquoted keys give the same request id, which never collides wi
   assert.notDeepEqual(quotes(0), id);
 });
 
-test("answers stored under rules version 1 are looked up by their old ids, starting with the key as it was sent", () => {
+test("replies stored under rules version 1 are looked up by both spellings of the idempotency key, the one that was sent first", () => {
   const kept = (text: string): Hash128 => {
     const id = chosenKeyIds({ text, quoted: false }, "single", { version: 1, earlierKeys: false })(0);
     return id.kind === "key" ? id.key : assert.fail("another form");
@@ -105,7 +108,7 @@ test("answers stored under rules version 1 are looked up by their old ids, start
   assert.deepEqual(earlier("k", content, 1), [kept("k/1"), kept('"k"/1')]);
 });
 
-test("an order whose number is reused after a restore has another secret, and earlier orders keep theirs", () => {
+test("an order whose number is reused after a restore gets a different secret, while orders from before the backup keep theirs", () => {
   const restoration = { backupPosition: 90, backupOrders: 10, resumedAfter: 5_000_000 };
   const again = { ...restoration, resumedAfter: 6_000_000 };
   const secretOf = (number: number, ...restorations: (typeof restoration)[]) =>

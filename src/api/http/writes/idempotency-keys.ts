@@ -1,9 +1,8 @@
 /**
- * Idempotency keys, which identify repeated requests. A key that the client chose is hashed. A client that
- * sent none is issued one: `bz-<session>-<sequence>-<tag>`, or for a batch
- * `bz-<session>-<first>-<count>-<tag>`. It contains the front-end's own request id, so any front-end can
- * answer the repetition. The tag is part of an HMAC with the cluster's secret, so that clients cannot name
- * each other's requests.
+ * Idempotency keys, which identify repeated requests. A key that the client chose is hashed. A client that sent none is
+ * issued one: `bz-<session>-<sequence>-<tag>`, or for a batch `bz-<session>-<first>-<count>-<tag>`. An issued key
+ * contains the request's id, so any front-end can answer a retry. The tag is part of an HMAC with the cluster's secret,
+ * so that a client cannot forge the key of another client's request.
  */
 import { hash, timingSafeEqual } from "node:crypto";
 import { formatHash, type Hash128 } from "../../../lib/hash128.ts";
@@ -16,11 +15,11 @@ import { type Restoration, restorationOfOrder } from "../../../protocol/restorat
 import type { RulesNotice } from "../../../protocol/service.ts";
 import { hasRules } from "../request/has-rules.ts";
 
-/** A key that a client has chosen. */
+/** An idempotency key that a client has chosen itself. */
 export interface ChosenKey {
   /** The key without quotes: `k` and `"k"` are one key. */
   readonly text: string;
-  /** Whether it was sent as a quoted string (RFC 9651), as the draft of the header requires. */
+  /** Whether the key was sent as a quoted string (RFC 9651), as the IETF draft for `Idempotency-Key` requires. */
   readonly quoted: boolean;
 }
 
@@ -38,15 +37,17 @@ export type ClientKey =
   | { readonly kind: "other-batch" }
   | { readonly kind: "malformed"; readonly problem: string };
 
-/** One HMAC yields the tags of this many consecutive sequences. */
+/** One HMAC yields the authentication tags for the idempotency keys of this many consecutive sequence numbers. */
 const tagsPerHmac = 8;
 const issuedPattern = /^bz-([0-9]{1,16})-([0-9]{1,16})(?:-([0-9]{1,5}))?-([0-9a-f]{8})$/;
 
-/** Issues and verifies the keys of one cluster. */
+/** Issues and verifies idempotency keys, and derives other secrets, using the cluster's secret. */
 export class IdempotencyKeys {
   readonly #restorations: readonly Restoration[];
   readonly #hmac: Hmac;
-  /** Caches the tags of the most recently used block, because new sequences are consecutive. */
+  /**
+   * These three fields cache the latest HMAC, because consecutive sequence numbers take their tags from the same one.
+   */
   #session = -1;
   #block = -1;
   #tags = "";
@@ -62,8 +63,8 @@ export class IdempotencyKeys {
   }
 
   /**
-   * Issues a batch's key, which is valid only for the batch with the hash `content`. That is undefined under rules
-   * version 1.
+   * Issues the idempotency key of a batch. The key is valid only for a batch with the hash `content`. Under rules
+   * version 1, `content` is undefined.
    */
   issueBatch(session: SessionId, first: number, count: number, content: Hash128 | undefined): string {
     return `bz-${session}-${first}-${count}-${this.#batchTag(session, first, count, content)}`;
@@ -71,8 +72,8 @@ export class IdempotencyKeys {
 
   /** Derives an order's secret. Knowing it proves that a client placed the order, or got the secret from the client that did. */
   orderSecret(number: OrderNumber): string {
-    // A restored market reuses numbers. The secret of a lost order must not open another one with the same
-    // number.
+    // After a restore from backup, order numbers are reused. The secret of a lost order must not give access to a new
+    // order with the same number.
     const since = restorationOfOrder(this.#restorations, number)?.resumedAfter;
     return this.#hmac(since === undefined ? `order:${number}` : `order:${since}:${number}`).slice(0, 32);
   }
@@ -99,8 +100,9 @@ export class IdempotencyKeys {
   }
 
   /**
-   * Reads the key that a client sent. A key with our prefix that we did not issue is malformed. A batch's key may also
-   * have been issued for another batch. `content` describes the request that carried the key.
+   * Parses and verifies the idempotency key that a client sent. A key that begins with `bz-` but was not issued by this
+   * cluster is malformed. A batch key that does not match `content`, which describes the current request, gives
+   * `other-batch`.
    */
   read(sent: string, content: KeyedContent): ClientKey {
     const unquoted = readQuoted(sent);
@@ -129,7 +131,7 @@ const notIssuedHere: ClientKey = {
     "Idempotency-Key begins with bz-, which is reserved for keys that this service issues; choose another key",
 };
 
-/** The content of a quoted string. Undefined if the text is not quoted. */
+/** Removes the quotes and escapes from a quoted string. Returns undefined if the text is not quoted. */
 function readQuoted(sent: string): string | undefined {
   const [, inner] = /^"((?:[\x20\x21\x23-\x5b\x5d-\x7e]|\\["\\])*)"$/.exec(sent) ?? [];
   return inner?.replace(/\\(.)/g, "$1");
@@ -152,19 +154,22 @@ function readChosenKey(text: string, quoted: boolean): ClientKey {
 /** Reused, because allocating a buffer for each digest takes longer than the hash. */
 const digest = Buffer.alloc(32);
 
-/** Clients choose keys, so they must not be able to find collisions of the hash. */
+/**
+ * Hashes an idempotency key to 128 bits. It uses SHA-256, because clients choose their keys and must not be able to
+ * find collisions.
+ */
 function hashKey(text: string): Hash128 {
   digest.write(hash("sha256", text, "binary"), "binary");
   return [digest.readUInt32LE(0), digest.readUInt32LE(4), digest.readUInt32LE(8), digest.readUInt32LE(12)];
 }
 
-/** What a key is used for: a single request, or a batch, with the hash of its content. */
+/** The request that an idempotency key belongs to: `single` for a single command, or the hash of a batch's content. */
 export type KeyedContent = Hash128 | "single";
 
 /**
- * The ids that a client's own key gives to the orders of its request. Under the first rules an order of a
- * batch had the key `<key>/<i>`, and quotes were part of a key. Answers from that time must still be found,
- * by the spelling that was sent first.
+ * Returns a function that gives the request id of each order in a request with a client-chosen idempotency key. Under
+ * rules version 1, an order of a batch had the key `<key>/<i>`, and quotes were part of a key. Replies stored at that
+ * time must still be found, so both spellings are tried, beginning with the one that the client sent.
  */
 export function chosenKeyIds(
   key: ChosenKey,
@@ -177,7 +182,7 @@ export function chosenKeyIds(
     hashKey(content === "single" ? spelling : `${spelling}/${index}`);
   if (!hasRules(rules, batchKeysSince))
     return (index) => ({ kind: "key", key: earlierKey(spellings()[0], index) });
-  // No key of a client begins with this character, under any rules.
+  // The prefix avoids collisions with the hashes of rules version 1: no client's key can begin with a NUL character.
   const own = hashKey(`\0${key.text}`);
   return (index) => {
     const earlier = rules.earlierKeys ? spellings().map((spelling) => earlierKey(spelling, index)) : [];
@@ -188,8 +193,8 @@ export function chosenKeyIds(
 }
 
 /**
- * Scopes an idempotency key to its buyer, so that no buyer can take or replay another's. Neither key nor buyer has a
- * control character.
+ * Scopes an idempotency key to its buyer, so that no buyer can occupy or replay another buyer's key. The separators are
+ * unambiguous, because neither the key nor the buyer contains control characters.
  */
 export function buyerKeyId({ text }: ChosenKey, buyer: string): () => ClientKeyId {
   return () => ({ kind: "client", key: hashKey(`\x01${buyer}\0${text}`), earlier: [] });

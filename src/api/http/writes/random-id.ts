@@ -1,4 +1,7 @@
-/** Ids that clients cannot guess. The front-end draws them, because the market must be deterministic. */
+/**
+ * Generates 128-bit ids that clients cannot guess. The front-end generates them, because the replicated market must be
+ * deterministic.
+ */
 
 import { randomBytes } from "node:crypto";
 import type { Hash128 } from "../../../lib/hash128.ts";

@@ -20,25 +20,25 @@ import type { OpenSession } from "../services/sessions.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { buyerKeyId, chosenKeyIds, sessionRequestId } from "./idempotency-keys.ts";
 
-/** A request's id, and how its reply refers to it. */
+/** The ids of a request's commands, and the idempotency key that its reply carries. */
 export interface RequestIdentity {
   /** The `Idempotency-Key` of the reply. */
   readonly key: string;
-  /** Whether the client sent the key. Every reply then returns it. */
+  /** Whether the client sent an idempotency key. If so, every reply echoes it. */
   readonly keySent: boolean;
-  /** Whether the client chose the key. A client may also send a key that a front-end issued. */
+  /** Set if the client chose the idempotency key itself, as opposed to resending one that a front-end issued. */
   readonly keyChosen?: true;
   /** Whether the request's id has the format of rules version 1. */
   readonly usesFirstRules?: boolean;
-  /** The id of the order at this index. Single requests have only index 0. */
+  /** Returns the request id of the command at this index in a batch. Other requests have only index 0. */
   id(index: number): RequestId;
-  /** The session to be told how the request ended. Undefined if the client sent the key. */
+  /** The session that must be told how the request ended. Undefined if the client sent an idempotency key. */
   readonly session?: OpenSession;
-  /** The request's first sequence in that session. */
+  /** The sequence number of the request's first command in `session`. */
   readonly firstSequence?: number;
 }
 
-/** Whether a request is single or a batch. A single order is not the same as a batch of one. */
+/** Whether a request is a single command or a batch. For idempotency, a single order differs from a batch of one. */
 export type RequestShape = "single" | { readonly count: number; readonly content: Hash128 };
 
 const commandCountOf = (shape: RequestShape): number => (shape === "single" ? 1 : shape.count);
@@ -49,12 +49,12 @@ export const keyReused = problem(
 );
 const keyOfOtherBatch = problem(
   "idempotency-key-reused",
-  "This Idempotency-Key was issued for another batch. Send that batch, or choose another key.",
+  "This Idempotency-Key was issued for another batch. Send that batch again, or choose another key.",
 );
 
 /**
- * How a client's key is interpreted depends on the market's rules, so a request with a key waits until they
- * are known.
+ * Calls `then` once the request's idempotency key can be interpreted. That depends on the market's rules version, so a
+ * request with a key waits until the version is known.
  */
 export function whenKeysReadable(
   { replicas }: ChangeContext,
@@ -65,7 +65,10 @@ export function whenKeysReadable(
   else replicas.whenRulesKnown(then);
 }
 
-/** The request's identity under rules version 1, if the client chose its key and answers from that time are still remembered. */
+/**
+ * Returns the ids that the request would have had under rules version 1. Returns undefined unless the client chose its
+ * idempotency key, and the market still stores replies from that version.
+ */
 export function firstRulesIdentity(
   { idempotencyKeys, replicas }: ChangeContext,
   { request }: HttpContext,
@@ -78,7 +81,10 @@ export function firstRulesIdentity(
   return { key: text, keySent: true, keyChosen: true, id };
 }
 
-/** The request's identity, or why the request is refused. The context remembers the key, for a 500. */
+/**
+ * Assigns the request's ids and idempotency key, or returns the error if the request must be refused. The key is also
+ * saved in `http`, so that a 500 reply can include it.
+ */
 export function identifyRequest(
   context: ChangeContext,
   http: HttpContext,
@@ -89,7 +95,8 @@ export function identifyRequest(
   const isFull = admission === "full" || (shape !== "single" && context.batchWindow.full);
   const refused = isFull ? tooManyRequests : admission === "leaderless" ? noLeader : undefined;
   const text = header(http.request, "idempotency-key");
-  // The key is read even if the request is refused, so that a key that a front-end issued stays valid.
+  // Read the idempotency key even if the request is refused, because reading an issued key makes the market keep its
+  // stored replies.
   const identity =
     text === undefined
       ? (refused?.withoutKey ?? newIdentity(context, shape))
@@ -146,8 +153,9 @@ function identityFromKey(
 }
 
 /**
- * A client that comes back with an issued key did not get the reply, and may not get the next one either: the
- * answers are kept. The session must know this now, because an acknowledgement must not overtake the request.
+ * Makes the market keep the stored replies of a request that is retried with an issued idempotency key. That client
+ * missed the reply once, and may miss it again. The session must be told now, so that no acknowledgement drops the
+ * replies before the retry reaches the market.
  */
 function keepAnswers(session: OpenSession, first: number, count: number): void {
   for (let i = 0; i < count; i++) session.keepAnswer(first + i);

@@ -1,4 +1,4 @@
-/** The steps that all changes share: read the body, submit a command, answer with the result. */
+/** The steps that all write requests share: read the body, submit a command, and answer with the result. */
 
 import { type IdentifiedCommand, schema } from "../../../app/schema.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
@@ -30,7 +30,10 @@ import { identifyRequest, type RequestIdentity, whenKeysReadable } from "./reque
 
 export type CreateCommand = (identity: RequestIdentity) => IdentifiedCommand;
 
-/** Reads a change's body, and waits until the request's idempotency key can be interpreted. */
+/**
+ * Reads the JSON body of a write request, and calls `read` with it once the request's idempotency key can be
+ * interpreted.
+ */
 export function readChangeBody(
   context: ChangeContext,
   http: NodeHttpContext | BufferedHttpContext,
@@ -45,9 +48,12 @@ export function readChangeBody(
 export interface AnswerOptions {
   /** Delays the HTTP reply by this long after the market has answered. */
   readonly delayMs?: number;
-  /** Added to the `data` of a successful reply. */
+  /** Extra fields for the `data` object of a successful reply. */
   readonly replyFields?: object;
-  /** Whether a repetition shows the order with its cancellation and returns, and not as it was placed. */
+  /**
+   * If set, the reply to a repeated request shows the order with its later cancellation and returns, instead of as it
+   * was placed.
+   */
   readonly showsCurrentOrder?: boolean;
   /** Overrides the renderer that would be chosen for the caller. */
   readonly renderer?: Renderer;
@@ -84,7 +90,10 @@ export function submitChange(
 const withFields = (body: string, fields: object | undefined): string =>
   fields === undefined ? body : JSON.stringify({ data: { ...fields, ...JSON.parse(body).data } });
 
-/** Chooses the view for a caller. Buyers are not shown the hidden items that their order lines use. */
+/**
+ * Returns the context for rendering a reply to this caller. Buyers get the public renderer, which omits any hidden
+ * items that their ordered items are made from.
+ */
 function viewFor(context: ViewContext, { caller }: HttpContext, chosen: Renderer | undefined): ViewContext {
   if (chosen === undefined && caller.actor?.buyer === undefined) return context;
   const { views, renderer, hasToken, idempotencyKeys } = context;
@@ -113,6 +122,7 @@ export function answerChange(
         headers,
       ),
     );
-  // Settle only after the reply is sent: if sending fails with a 500, the market must still have the answer.
+  // Let the market drop the stored reply only after the HTTP reply is sent. If sending fails with a 500, a retry still
+  // needs the stored reply.
   settleSequences(identity, status, [result]);
 }

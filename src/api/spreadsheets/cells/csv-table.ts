@@ -1,4 +1,4 @@
-/** Writes tables that people edit in a spreadsheet, or sum up there. */
+/** Writes CSV that people will edit or sum up in a spreadsheet. */
 import { neutralizeFormulas } from "./formula-text.ts";
 
 export type Cell = string | number | undefined;
@@ -6,10 +6,15 @@ export type Cell = string | number | undefined;
 /** Texts that need quotes. Some programs trim spaces at the ends of unquoted cells. */
 const needsQuotes = /[",;\t\r\n]|^ | $/;
 
-/** Spreadsheets recognise UTF-8 by this mark, so it begins every table that is made to be edited in one. */
+/**
+ * Spreadsheets recognise UTF-8 by this byte order mark, so every CSV export that is meant for editing begins with it.
+ */
 export const byteOrderMark = "\ufeff";
 
-/** A row of cells, as RFC 4180 defines it. Where decimals have a comma, spreadsheets expect a semicolon between cells. */
+/**
+ * Formats one CSV row, as RFC 4180 defines it. In locales with a decimal comma, spreadsheets expect a semicolon as the
+ * separator.
+ */
 export function csvLine(cells: readonly Cell[], separator: "," | ";" = ","): string {
   const texts = cells.map((cell) => {
     if (typeof cell !== "string") return cell ?? "";

@@ -1,6 +1,6 @@
 /** Collects what an import skips, shortens or reinterprets, so that each cause is reported once. */
 
-/** Something that is imported, but perhaps not as its user meant it. */
+/** A warning about data that was imported, but perhaps not as the user intended. */
 export interface FileWarning {
   /** Absent if the warning concerns the whole file. */
   readonly line?: number;
@@ -8,7 +8,7 @@ export interface FileWarning {
   readonly warning: string;
 }
 
-/** Reports something about the row that is being read. `sentence` is the same for all rows with this cause. */
+/** Records a warning about the row that is being read. Rows with the same `sentence` are reported together. */
 export type Note = (sentence: string) => void;
 
 const linesListed = 10;

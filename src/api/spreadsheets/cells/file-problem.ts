@@ -8,7 +8,10 @@ export interface FileProblem {
   readonly headings?: readonly string[];
 }
 
-/** Returns the first 200 headings, without cells that are too long to be headings. */
+/**
+ * Returns the headings to offer to the user as choices: the first 200 that are neither empty nor longer than 100
+ * characters.
+ */
 export const offeredHeadings = (headings: readonly string[]): readonly string[] =>
   headings.filter(({ length }) => length > 0 && length <= 100).slice(0, 200);
 

@@ -1,8 +1,8 @@
-/** Adapts a file's texts to an item's fields, which are short and have a single line. */
+/** Makes the text of an imported cell fit an item's fields, which are short and have a single line. */
 import { invisibleCharacter } from "../../../market/values/invisible-characters.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 
-/** Line breaks and tabs become spaces. */
+/** Replaces line breaks and tabs with spaces. */
 export function toSingleLine(text: string): string {
   return /[\t-\r\u0085]/.test(text) ? text.replace(/[\t-\r \u0085]+/g, " ").trim() : text;
 }
@@ -12,12 +12,12 @@ export function withoutInvisibles(text: string): string {
   return text.replace(/[\p{Default_Ignorable_Code_Point}\u2800\uFFF9-\uFFFB]/gu, "");
 }
 
-/** The text with at most `codePoints`. If it was longer, it ends with an ellipsis. */
+/** Truncates the text to at most `codePoints` code points. A truncated text ends with an ellipsis. */
 export function shortenText(text: string, codePoints: number = requestLimits.nameCodePoints): string {
   if (text.length <= codePoints) return text;
   const start = [...text.slice(0, 2 * codePoints + 1)];
   if (start.length <= codePoints) return text;
-  // The cut may have left half of a sequence of emoji.
+  // Truncating may have split an emoji sequence, and left an invisible joiner at the end.
   return `${withoutInvisibles(start.slice(0, codePoints - 1).join("")).trimEnd()}…`;
 }
 
@@ -31,7 +31,7 @@ function entityText(entity: string, name: string): string {
   return code <= 0x10ffff ? String.fromCodePoint(code).toWellFormed() : entity;
 }
 
-/** The words of a description, which shops keep as HTML. Rare named entities stay as they are written. */
+/** Converts an HTML description, as shop platforms export it, to plain text. Rare named entities are left undecoded. */
 export function textOfHtml(html: string): string {
   return html
     .replace(/<(style|script)\b.*?(?:<\/\1>|$)/gis, " ")

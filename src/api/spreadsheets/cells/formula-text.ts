@@ -1,10 +1,10 @@
 /**
- * Texts that a spreadsheet would execute as formulas, which could send the sheet's contents to whoever chose the text.
- * An export puts an apostrophe before them, and an import removes it. Every text comes back as it was, also one that
- * itself begins with an apostrophe.
+ * Prevents CSV injection. A spreadsheet executes a cell that looks like a formula, which could send the sheet's
+ * contents to whoever wrote the cell. So an export puts an apostrophe before such text, and an import removes it. Every
+ * text survives the round trip, even one that itself begins with an apostrophe.
  *
- * A semicolon counts like the beginning of a text: in locales with a decimal comma, spreadsheets split cells there,
- * even inside quotes.
+ * Text after a semicolon is treated like the start of a cell, because in locales with a decimal comma, spreadsheets
+ * split cells there, even inside quotes.
  */
 const formula = /(^|;)('*)(?=\s*[=+\-@＝＋－＠])/g;
 const neutralizedFormula = /(^|;)'('*)(?=\s*[=+\-@＝＋－＠])/g;

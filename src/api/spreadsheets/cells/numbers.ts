@@ -1,8 +1,9 @@
 /**
- * Numbers as people and spreadsheets write them: `1,234.50`, `1.234,50`, `1 234,50`, `1'234.50`, `$17.99`, `1.8E+01`.
+ * Parses numbers as people and spreadsheets write them: `1,234.50`, `1.234,50`, `1 234,50`, `1'234.50`, `$17.99`,
+ * `1.8E+01`.
  *
- * Most numbers show by themselves whether a comma or a point separates their decimals. But `1,234` may be a thousand or
- * the decimal 1.234. The other numbers of the file decide that. It is never guessed.
+ * Most numbers show by themselves whether their decimal mark is a comma or a point. But `1,234` may mean 1234 or 1.234.
+ * The other numbers in the file decide such cases; the mark is never guessed.
  */
 
 import { isCurrency } from "../../../market/definition/currency.ts";
@@ -15,7 +16,7 @@ const dollars =
   );
 const pesos = "ARS CLP COP CUP DOP MXN UYU".split(" ");
 
-/** Signs and words of currencies that stand beside amounts, with the codes that they may mean. */
+/** Maps the currency symbols and words that may appear beside an amount to the currency codes that they may mean. */
 const currencySigns: Readonly<Record<string, readonly string[]>> = {
   $: [...dollars, ...pesos],
   euro: ["EUR"],
@@ -53,7 +54,7 @@ const currencyPrefix = new RegExp(`^${currencySymbols}\\.?\\s*(?=[\\d+-])`, "u")
 const currencySuffix = new RegExp(`(?<=\\d)\\s*${currencySymbols}\\.?$`, "u");
 
 interface Cell {
-  /** Sign, digits, marks and exponent. */
+  /** The number without its currency and spaces: only sign, digits, commas, points and exponent. */
   readonly number: string;
   /** The currency symbol or code beside the number. */
   readonly currency: string | undefined;
@@ -64,7 +65,7 @@ export function stripNumberFormatting(cell: string): Cell {
   const isPlain = /^[\x20-\x7e]*$/.test(cell);
   // Superscript digits may be cents or a footnote, and normalisation would turn them into ordinary digits.
   if (!isPlain && /\p{No}/u.test(cell)) return { number: cell, currency: undefined };
-  // Normalisation also turns digits of full width into ordinary ones, and no-break spaces into spaces.
+  // NFKC normalisation also turns full-width digits into ordinary ones, and no-break spaces into spaces.
   const text = (isPlain ? cell : cell.normalize("NFKC")).trim().replace(/^\u2212/, "-");
   const [decoration, sign = ""] = currencyPrefix.exec(text) ?? currencySuffix.exec(text) ?? [];
   const isMoney = !/^[A-Z]{3}$/.test(sign) || isCurrency(sign);
@@ -96,7 +97,10 @@ function markOf(body: string, exponent: string | undefined): DecimalMark | "eith
   return mayBeThousands ? "either" : last;
 }
 
-/** Groups have three digits, or two in South Asia: `1,00,000`. */
+/**
+ * Matches a valid integer part, for each decimal mark. Digit groups have three digits, or two in South Asia:
+ * `1,00,000`.
+ */
 const integerPartPatterns = {
   ",": /^(?:\d*|[1-9]\d{0,2}(?:\.\d{3})+)$/,
   ".": /^(?:\d*|[1-9]\d{0,2}(?:,\d{3})+|[1-9]\d?(?:,\d{2})+,\d{3})$/,
@@ -110,13 +114,16 @@ function isNumber(body: string, mark: DecimalMark): boolean {
 export interface NumberFormat {
   /** The decimal mark to assume for ambiguous numbers. */
   readonly mark: DecimalMark;
-  /** The decimals that the number may have. Zeros beyond them do not count. */
+  /** The maximum number of decimal places. Trailing zeros beyond that are allowed. */
   readonly decimals: number;
-  /** The code of the only currency in which amounts may be; absent for other numbers. */
+  /** For amounts of money, the code of the only accepted currency. Absent for other numbers. */
   readonly currency?: string;
 }
 
-/** Parses a number exactly, scaled by 10^decimals. On error, returns the rest of a message that begins with the cell's text. */
+/**
+ * Parses a cell as an exact number, scaled by 10^decimals. On error it returns a phrase such as "is negative", which
+ * the caller appends to the cell's text.
+ */
 export function readNumber(
   cell: string,
   { mark, decimals, currency: expected }: NumberFormat,
@@ -153,7 +160,7 @@ const formatSigns: Readonly<Record<string, string>> = {
   ...{ 円: "JPY", "JP¥": "JPY", "CN¥": "CNY", 원: "KRW", R: "ZAR", Rp: "IDR", RM: "MYR" },
 };
 
-/** The currencies for which a sign, code or word may stand. */
+/** Returns the codes of the currencies that a symbol, code or word may stand for. */
 export function currenciesOf(sign: string): readonly string[] {
   const code = Object.hasOwn(formatSigns, sign) ? String(formatSigns[sign]) : sign;
   if (/^[A-Z]{3}$/.test(code) && isCurrency(code)) return [code];
@@ -167,8 +174,8 @@ export function mayMeanCurrency(sign: string, currency: string): boolean {
 }
 
 /**
- * Removes floating-point error such as in `2.6100000000000003`. With a long integer part, the error cannot be told from
- * real decimals.
+ * Rounds away floating-point noise, as in `2.6100000000000003`. Numbers with a long integer part are left unchanged,
+ * because their noise cannot be told from real decimals.
  */
 function withoutFloatError(parts: readonly string[]): readonly string[] {
   const [whole = "", fraction = ""] = parts;

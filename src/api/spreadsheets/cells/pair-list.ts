@@ -1,4 +1,7 @@
-/** Several named values in one cell: `size=42; color=red`. A backslash protects `;`, `=` and itself. */
+/**
+ * Reads and writes several named values in one cell, such as `size=42; color=red`. A backslash escapes `;`, `=` and
+ * itself.
+ */
 
 export interface Pair {
   readonly name: string;

@@ -1,6 +1,7 @@
 /**
- * Spreadsheets take codes made of digits for numbers: `4006381333931` becomes `4.00638E+12`, and `00423` becomes `423`.
- * The original cannot be recovered from the result, but a known code can be recognised in it.
+ * Detects codes, such as SKUs, that a spreadsheet has corrupted by reading them as numbers: `4006381333931` becomes
+ * `4.00638E+12`, and `00423` becomes `423`. The original cannot be recovered, but the corrupted text can be matched
+ * against a known code.
  */
 
 const scientificPattern = /^\d(?:[.,](\d+))?E\+\d+$/i;
@@ -23,13 +24,16 @@ function asSpreadsheetNumber(code: string): string | undefined {
   return withoutNeedlessDecimals(whole.slice(0, significantDigits).padEnd(whole.length, "0") + decimals);
 }
 
-/** The codes that a spreadsheet reads as this integer in scientific notation: `12000` may have been `12E3`. */
+/**
+ * Returns the codes that a spreadsheet would read as scientific notation for this integer. For example, `12000` may
+ * have been `12E3`.
+ */
 export function exponentCodes(text: string): readonly string[] {
   const [, zeros = ""] = /^\d{0,20}[1-9](0{1,20})$/.exec(text) ?? [];
   return Array.from(zeros, (_, i) => `${text.slice(0, -i - 1)}E${i + 1}`);
 }
 
-/** Spreadsheets write these words in capitals. */
+/** Boolean values in several languages, as spreadsheets write them: in capitals. */
 const truthValues = /^(?:TRUE|FALSE|WAHR|FALSCH|VRAI|FAUX|VERDADERO|FALSO|VERO|WAAR|ONWAAR)$/;
 
 /** Whether a spreadsheet's automatic conversion may have turned `code`, which can be any text, into `text`. */
@@ -50,13 +54,20 @@ const dateWithMonth = new RegExp(`^(?:\\d{1,4}[-./ ]+)?${month}(?:[-./ ]+\\d{1,4
 const dateOfNumbers = /^\d{1,4}([-./])\d{1,2}\1\d{1,4}$/;
 const possibleDate = new RegExp(`^\\d{1,4}[-./]\\d{1,4}(?:[-./]\\d{1,4})?$|^${month}[-./ ]?\\d{1,4}$`, "iu");
 
-/** Whether `text` is a date into which a spreadsheet may have turned `before`: `12. Okt` may have been `10-12`. */
+/**
+ * Whether `text` may be the result of a spreadsheet converting `before` into a date. For example, `12. Okt` may have
+ * been `10-12`.
+ */
 export function isDateConvertedFrom(text: string, before: string): boolean {
   const format = (date: string): string => date.replace(/\d+/g, "0");
-  // A person who edits a text usually keeps its form.
+  // If both have the same pattern of digits and separators, a person probably edited the text; a spreadsheet would have
+  // reformatted it.
   if (!possibleDate.test(before) || format(text) === format(before)) return false;
   return (dateWithMonth.test(text) && /\d/.test(text)) || dateOfNumbers.test(text);
 }
 
-/** Removes the decimals that a spreadsheet gave to a numeric id, as in `10.0` or `id:10,00`. Further lines are kept. */
+/**
+ * Removes the decimals that a spreadsheet added to a numeric id, as in `10.0` or `id:10,00`. If `id` has several lines,
+ * only the first is changed.
+ */
 export const integerId = (id: string): string => id.replace(/^((?:id:)?\d+)[.,]00?(?=\n|$)/, "$1");

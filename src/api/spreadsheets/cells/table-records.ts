@@ -1,6 +1,6 @@
 /**
- * Splits the text of a table into records and cells, piece by piece (RFC 4180, as spreadsheets and people bend it):
- * every kind of line end, spaces before a quote, and quotes within unquoted cells, such as `5" pipe`.
+ * Splits CSV text into records and cells, chunk by chunk. It follows RFC 4180, and also accepts common deviations:
+ * every kind of line ending, spaces before a quote, and quotes inside unquoted cells, such as `5" pipe`.
  */
 
 export interface TableRecord {
@@ -11,12 +11,15 @@ export interface TableRecord {
   readonly isUnclosed?: true;
 }
 
-/** A longer record has an unclosed quotation mark. Descriptions may be long, because they can contain pictures. */
+/**
+ * A record longer than this is assumed to have an unclosed quotation mark. The limit is high because descriptions can
+ * contain embedded images.
+ */
 const recordCharactersMax = 4 * 1024 * 1024;
 
 const [quote, lineFeed, carriageReturn, space] = [0x22, 0x0a, 0x0d, 0x20];
 
-/** The end of an unquoted cell that begins at `start`. */
+/** Returns the offset at which the unquoted cell that begins at `start` ends. */
 function endOfCell(text: string, start: number, separator: number): number {
   let end = start;
   for (; end < text.length; end++) {
@@ -33,7 +36,10 @@ interface ParsedRecord {
   readonly lines: number;
 }
 
-/** Returns `undefined` if the record continues beyond the text. `isLast`: nothing follows the text. */
+/**
+ * Parses the CSV record that begins at `start`. Returns `undefined` if the record continues beyond `text`. `isLast`
+ * says that `text` reaches the end of the file.
+ */
 function parseRecord(
   text: string,
   start: number,
@@ -70,7 +76,7 @@ function parseRecord(
   }
 }
 
-/** Empty lines are records with one empty cell. */
+/** Yields the records of CSV text that arrives in chunks. An empty line is a record with one empty cell. */
 export function* readRecords(pieces: Iterable<string>, separator: string): Generator<TableRecord, void> {
   const separatorCode = separator.charCodeAt(0);
   let text = "";
@@ -89,7 +95,7 @@ export function* readRecords(pieces: Iterable<string>, separator: string): Gener
   for (const piece of pieces) {
     text = text.slice(start) + piece;
     start = 0;
-    // A long record is not parsed again for each of its pieces.
+    // Wait until an unfinished record has doubled in length, so that a long one is not parsed again for every chunk.
     if (text.length < Math.min(2 * unfinished, recordCharactersMax)) continue;
     yield* next(false);
     unfinished = text.length - start;

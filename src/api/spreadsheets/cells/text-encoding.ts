@@ -1,9 +1,9 @@
 /**
- * Recognises in which encoding a file of text was saved, and decodes it piece by piece.
+ * Detects the encoding of a text file, and decodes the file chunk by chunk.
  *
- * Spreadsheets save UTF-8 with and without a byte order mark, UTF-16 ("Unicode text"), and the code page of their
- * system, which the file does not name. Of these only Windows-1252 is assumed, and only if the text then makes sense:
- * a wrong guess would silently spoil every name with an accent.
+ * Spreadsheets save UTF-8 with or without a byte order mark, UTF-16 ("Unicode text"), or their system's code page,
+ * which the file does not name. The only code page that is ever guessed is Windows-1252, and only if the decoded text
+ * looks plausible, because a wrong guess would silently corrupt every name with an accent.
  */
 import { isUtf8 } from "node:buffer";
 import { type FileProblem, saveAsCsv } from "./file-problem.ts";
@@ -11,7 +11,7 @@ import { type FileProblem, saveAsCsv } from "./file-problem.ts";
 export interface TextEncoding {
   /** A label that `TextDecoder` accepts, such as `utf-8`. */
   readonly label: string;
-  /** Bytes of the byte order mark. */
+  /** The number of bytes to skip at the start of the file: the length of its byte order mark. */
   readonly skipped: number;
   /** Whether the encoding was guessed. The user should then be shown a sample of the text to check. */
   readonly isAssumed: boolean;
@@ -46,7 +46,10 @@ function detectUtf16(bytes: Uint8Array): "utf-16le" | "utf-16be" | undefined {
   return even > many && odd === 0 ? "utf-16be" : undefined;
 }
 
-/** `label`: the encoding that the user named, if any. */
+/**
+ * Detects a file's text encoding, or returns why the file cannot be read as text. `label` is the encoding that the user
+ * named, if any.
+ */
 export async function detectEncoding(
   bytes: Uint8Array,
   label: string | undefined,
@@ -77,7 +80,10 @@ function namedEncoding(label: string): TextEncoding | FileProblem {
   }
 }
 
-/** The characters of the bytes 0x80 to 0x9F. The others are as in Latin-1. Node's own decoder has had errors here. */
+/**
+ * The characters for the bytes 0x80 to 0x9F in Windows-1252. All other bytes are as in Latin-1. Node's own decoder has
+ * had bugs in this range.
+ */
 const windows1252 = "€\u0081‚ƒ„…†‡ˆ‰Š‹Œ\u008dŽ\u008f\u0090‘’“”•–—˜™š›œ\u009džŸ";
 
 const firstSpecial = 0x80;
@@ -90,27 +96,31 @@ function decodeWindows1252(bytes: Uint8Array): string {
 
 /** Patterns that appear when text in another encoding is wrongly decoded as Windows-1252. */
 const mojibakePatterns = [
-  // UTF-8 beside other bytes: `Ã¤`.
+  // UTF-8 sequences in a file that is not entirely UTF-8, such as `Ã¤` for `ä`.
   /[\u00c2-\u00c5][\u00a0-\u00bf\u2013-\u203a\u20ac\u0160\u0161\u0178\u017d\u017e]/,
-  // Unassigned bytes.
+  // Bytes that Windows-1252 does not assign.
   /[\u0080-\u009f]/,
-  // Punctuation and signs within a word, as accents of MS-DOS, Mac OS and Eastern Europe appear: `K„se`, `£ódź`.
+  // Punctuation or symbols inside a word. Accented letters of MS-DOS, Mac OS and Eastern European code pages decode
+  // like this: `K„se`, `£ódź`.
   /\p{L}[‚ƒ„…†‡ˆ‰‹‘“”•˜›¡¢£¤¥¦§¨©«¬®¯°±²³´µ¶·¸¹º»¼½¾¿×÷]\p{Ll}/u,
   // Mac OS's é and ö decode to these letters. They are also common in Eastern European text, whose other letters would
   // be wrong.
   /[ŠšŽžŸ]/,
   // A capital with an accent after a small letter.
   /\p{Ll}[ŒÀ-ÖØ-Þ]/u,
-  // Words of nothing but accents, as Cyrillic, Greek and Asian scripts appear.
+  // Four accented letters in a row. Cyrillic, Greek and Asian scripts decode like this.
   /[\u00c0-\u00ff]{4}/,
 ] as const;
 
-/** Bytes that are decoded at once. */
+/** The size of the chunks in which a file is decoded. */
 const pieceBytes = 64 * 1024;
 const lineFeed = 0x0a;
 const beyondAscii = /[^\0-\x7f]/;
 
-/** Checks for signs that the text is not Windows-1252. It reads chunks of whole lines, and pauses between them. */
+/**
+ * Returns an error message if the file shows signs of not being Windows-1252. It reads chunks of whole lines, and
+ * pauses between them.
+ */
 async function windows1252Problem(
   bytes: Uint8Array,
   pause: () => Promise<void>,
@@ -132,13 +142,13 @@ async function windows1252Problem(
   return undefined;
 }
 
-/** The part of a line around its first character beyond ASCII. */
+/** Returns the part of a line around its first non-ASCII character. */
 function excerpt(text: string): string {
   const at = text.search(beyondAscii);
   return text.slice(Math.max(0, at - 15), at + 15);
 }
 
-/** The text in pieces. Damaged characters become U+FFFD. */
+/** Decodes a file, and yields its text in chunks. Invalid byte sequences become U+FFFD. */
 export function* decodeText(bytes: Uint8Array, { label, skipped }: TextEncoding): Generator<string, void> {
   const decoder = label === "windows-1252" ? undefined : new TextDecoder(label, { ignoreBOM: true });
   for (let start = skipped; start < bytes.length; start += pieceBytes) {
@@ -149,7 +159,10 @@ export function* decodeText(bytes: Uint8Array, { label, skipped }: TextEncoding)
   if (rest) yield rest;
 }
 
-/** The first words with a character beyond ASCII, by which a person sees whether the encoding is right. */
+/**
+ * Returns the file's first word with a non-ASCII character, decoded as Windows-1252, so that the user can check the
+ * guessed encoding.
+ */
 export function accentedExample(bytes: Uint8Array): string | undefined {
   const at = bytes.findIndex((byte) => byte >= firstLatin);
   if (at < 0) return undefined;

@@ -3,7 +3,10 @@ import { test } from "node:test";
 import { openItemFile } from "../item-file.ts";
 import { readNamedColumns } from "./named-columns.ts";
 
-/** Returns the heading chosen for each column, or the error. `named` has the syntax of `--column`. */
+/**
+ * Returns the heading that the import chooses for each item field, or its error. `named` are the user's own choices, in
+ * the syntax of `--column`.
+ */
 async function columnsOf(
   file: string,
   ...named: readonly string[]
@@ -29,13 +32,13 @@ const byWords = {
   maxPerOrder: ["maxperorder"],
 };
 
-test("a heading is recognised by its words", async () => {
+test('a heading such as "Stock On Hand" or "unitsInStock" is mapped to an item field by the words in it', async () => {
   for (const [column, headings] of Object.entries(byWords))
     for (const heading of headings)
       assert.deepEqual(await columnsOf(`name,${heading}\nA,5\n`), { name: "name", [column]: heading });
 });
 
-test("a heading with a word that changes its meaning is ignored", async () => {
+test('a heading with a word that changes its meaning, such as "Minimum stock" or "Cost price", is ignored', async () => {
   for (const heading of [
     ...["UnitsOnOrder", "QuantityPerUnit", "Minimum stock", "out_of_stock_qty", "is_in_stock", "Units sold"],
     ...["Stock value", "Stock in", "Stock number", "Stock item", "Mindestbestand", "Supplier code"],
@@ -44,7 +47,7 @@ test("a heading with a word that changes its meaning is ignored", async () => {
     assert.deepEqual(await columnsOf(`name,${heading}\nA,5\n`), { name: "name" }, heading);
 });
 
-test("an exact column name beats a match by words, and the user is asked about a tie", async () => {
+test("a heading that is exactly a known name wins over a partial match, and two equal matches give an error that asks the user to choose", async () => {
   assert.equal((await columnsOf("name,Qty available,Stock\nA,5,6\n")).quantity, "Stock");
   assert.match(
     await problemIn("name,Qty available,Qty on hand\nA,5,6\n"),
@@ -77,7 +80,7 @@ test("a column of yes and no is not read as a quantity, but numbers under the sa
   assert.equal(await quantity("In stock?\nA,1\nB,25\n"), "In stock?");
 });
 
-test("columns that the user names overrule the headings", async () => {
+test("a mapping that the user gives with --column overrides the automatic recognition of headings", async () => {
   const file = "Our list\nTitle,price,Offer (per bag),Description\nA,5,4,B\n";
   assert.deepEqual(await columnsOf(file, "name=title", "price=Offer (per bag)", "title="), {
     name: "Title",
@@ -103,6 +106,6 @@ const refusals: readonly (readonly [file: string, named: readonly string[], caus
 ];
 
 for (const [file, named, cause] of refusals)
-  test(`a refusal about columns says how to name them: ${cause.source.slice(0, 40)}`, async () => {
+  test(`an import whose columns cannot be determined fails with advice on --column: ${cause.source.slice(0, 40)}`, async () => {
     assert.match(await problemIn(file, ...named), cause);
   });

@@ -1,30 +1,37 @@
-/** Maps a table's headings to item columns. If two headings could be the same column, the user is asked. */
+/**
+ * Decides which column of an imported table supplies each item field. If two headings could supply the same field, an
+ * error asks the user to choose.
+ */
 import { foldHeading, type HeadingMeaning, matchKinds } from "./heading-meaning.ts";
 import { countHeadings, type ItemColumn, itemColumns } from "./item-columns.ts";
 import { columnFlag, columnKey, headingIndexesOf, type NamedColumns } from "./named-columns.ts";
 
 export interface TableStart {
   readonly headings: readonly string[];
-  /** The meaning of each heading. */
+  /** For each heading, the item field that it appears to name, if any. */
   readonly meanings: readonly (HeadingMeaning | undefined)[];
   /** The cells of the first rows below the headings. */
   readonly rows: readonly (readonly string[])[];
 }
 
 export interface ColumnChoice {
-  /** The index of each column that the table has. */
+  /** Maps each item field that the table has to its column's index. */
   readonly columns: ReadonlyMap<ItemColumn, number>;
   /** The index of `Product ID`, if a heading such as `Product Code/SKU` was preferred as the sku. */
   readonly idPlace?: number;
-  /** The quantities are only 0 and 1, under a heading such as `In stock`: they may mean no and yes. */
+  /**
+   * Set if the quantity column has only 0 and 1, under a heading such as `In stock`, so that its values may mean no and
+   * yes.
+   */
   readonly mayBeYesNo: boolean;
   /** Warnings about ignored headings that the user may have meant to import. */
   readonly doubts: readonly string[];
 }
 
 /**
- * Chooses the columns, or returns an error message. `known` has the candidate indexes of the shop format's columns that
- * the user has not named.
+ * Chooses a table column for each item field, or returns an error message. `named` holds the user's choices. If the
+ * file is a shop platform's export, `known` has the candidate column indexes for the fields that the user has not
+ * named.
  */
 export function chooseColumns(
   start: TableStart,
@@ -100,7 +107,10 @@ export function chooseColumns(
   };
 }
 
-/** The place of the column that the user has named as `options`, if it has values such as `XL` instead of pairs. */
+/**
+ * Returns the index of the column that the user has named as `options`, if it has bare values such as `XL` instead of
+ * `name=value` pairs.
+ */
 export function namedOptionIndex({ headings, rows }: TableStart, named: NamedColumns): number | undefined {
   const place = namedColumnIndex("options", named.get("options") ?? "", headings);
   if (typeof place === "string" || named.get("product")) return undefined;
@@ -116,7 +126,10 @@ function secondaryIdIndex({ headings, meanings }: TableStart): number | undefine
   return place >= 0 && skus.length > 0 && skus.every((sku) => sku?.match !== "own name") ? place : undefined;
 }
 
-/** A `Product` column groups variants only if the file also has options or product terms. Otherwise it holds the item names. */
+/**
+ * Decides what a `Product` column means. It groups variants only if the file also has options or product-level terms of
+ * sale. Otherwise it holds the item names.
+ */
 function withProducts(table: TableStart, named: NamedColumns): TableStart {
   const hasVariants = table.meanings.some(
     (meaning, i) =>
@@ -147,7 +160,7 @@ function namedColumnIndex(column: ItemColumn, heading: string, headings: readonl
   return `${columnFlag(column, heading.slice(0, 100))} names no column of the file. Choose one of ${listHeadings(headings)}.`;
 }
 
-/** A message lists at most so many headings. */
+/** The maximum number of headings that an error message lists. */
 const listedHeadingsMax = 100;
 
 /** Formats a table's headings for use in a message. */
@@ -174,7 +187,10 @@ function ambiguousColumnMessage(
 
 export const isCountHeading = (heading = ""): boolean => countHeadings.includes(foldHeading(heading));
 
-/** Picks the best-matching headings. A column such as `counted` loses a tie, and loses to any other column if it is empty. */
+/**
+ * Of the candidate columns, returns those whose headings match best. A stocktake column such as `counted` loses a tie,
+ * and loses to any other column if it is empty.
+ */
 function bestMatchingColumns(
   places: readonly number[],
   { headings, meanings, rows }: TableStart,
@@ -190,12 +206,13 @@ function bestMatchingColumns(
 
 const salePrice = /sales? ?price/;
 const regularPrice = /regul|régul|normal/;
-/** Headings with the word `price` that are not about what a customer pays for a unit. */
+/** Matches headings that contain `price` but do not mean what a customer pays for one unit. */
 const otherPrice = /cost|purchas|wholesale|buy|supplier|vendor|total|date|sales? ?price/;
 
 /**
- * In a shop's file, `Sale price` is a discount that few items have. In others it is the price, as opposed to the cost.
- * So it yields to a regular price, and beside any other that customers may pay, both are returned.
+ * Returns the candidate columns for the price. In a shop platform's export, `Sale price` is a discount that few items
+ * have; in other files it is the price, as opposed to the cost. So a regular price column wins over it. If there is
+ * some other price that customers may pay, both columns are returned, and the user must choose.
  */
 function priceColumnIndexes(
   places: readonly number[],
@@ -210,16 +227,19 @@ function priceColumnIndexes(
   return [...best, ...unknown.filter((i) => has(/price\b/, i) && !has(otherPrice, i))];
 }
 
-/** Picks the quantity columns. A yes/no column never qualifies, and an ambiguous column only if the file has no other. */
+/**
+ * Returns the candidate columns for the quantity. A yes/no column never qualifies. A column that may be yes/no
+ * qualifies only if there is no other.
+ */
 function quantityColumnIndexes(places: readonly number[], table: TableStart): readonly number[] {
   const counts = places.filter((i) => classifyYesNoColumn(i, table) === "no");
   return counts.length > 0 ? counts : places.filter((i) => classifyYesNoColumn(i, table) === "perhaps");
 }
 
-/** Headings under which some files count units, and others say whether there are any. */
+/** Matches headings such as `In stock`, under which some files have a number of units and others have yes or no. */
 const availability = /^(?:product |item )?(?:in ?stock|on ?hand|(?:stock )?available|auf lager|en stock)$/;
 
-/** Whether a column that is named like a quantity says yes or no instead. */
+/** Whether a column whose heading suggests a quantity actually holds yes/no values. */
 function classifyYesNoColumn(place: number, { headings, rows }: TableStart): "yes" | "perhaps" | "no" {
   const heading = headings[place] ?? "";
   const isQuestion = heading.includes("?");

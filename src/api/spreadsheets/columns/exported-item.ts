@@ -1,7 +1,8 @@
 /**
- * The column `as exported` of an exported file of items. It says what each item was at the time of the export, in a
- * form that spreadsheets leave alone. By it, an import tells the edits of a person from what has changed in the market
- * since. The form `v2` adds links and locations to `v1`, and is written only for items that have any.
+ * Writes and parses the column `as exported` of an item export. The column records each item's state at export time, in
+ * a form that spreadsheets do not alter. When the file is imported again, it distinguishes a person's edits from
+ * changes in the market since the export. Format `v2` adds products, bundle components and locations to `v1`, and is
+ * written only for items that have any.
  */
 import { hash128 } from "../../../lib/hash128.ts";
 import { adjustedUnits, defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
@@ -25,13 +26,13 @@ export interface ExportedItem {
   readonly id: number;
   readonly priceMinor: number;
   /**
-   * The stock at export time. `supplied` was the item's `adjustedUnits`, which differ now if somebody else has changed
-   * the stock.
+   * The item's stock at this location at export time. `supplied` is its `adjustedUnits` at that time; if the current
+   * value differs, somebody has adjusted the stock since.
    */
   stockAt(location: string): { readonly quantity: number; readonly supplied: number };
-  /** Whether the item had free units at a location other than these and `default`. */
+  /** Whether, at export time, the item had available units at any location other than `locations` and `default`. */
   hadUnitsBesides(locations: readonly string[]): boolean;
-  /** Whether the field had this text. */
+  /** Whether the field had this text at export time. */
   had(field: Field, text: string | undefined): boolean;
 }
 
@@ -42,7 +43,10 @@ export function comparableText(text: string): string {
   return cleanName(text).normalize("NFC");
 }
 
-/** A key that is equal for all spellings by which an import finds the same item or location. */
+/**
+ * Normalises an item or location name for lookups, so that all spellings that an import treats as the same name are
+ * equal.
+ */
 export const nameKey = (name: string): string => foldName(comparableText(name));
 
 function fingerprint(text: string | undefined): string {
@@ -80,7 +84,9 @@ function describeFields(item: ItemRow, market: string): string {
 const pattern = /^v([12]):(\w+):(\d+):(\d+):(\d+):(-?\d+):(\w+(?::\w+){9,13})(\/.*)?$/;
 const placePattern = /^(\w+):(\d{1,15}):(-?\d{1,15})$/;
 
-/** Returns `undefined` if the cell was changed. */
+/**
+ * Parses an `as exported` cell. Returns `undefined` if the cell is not in that format, because somebody has edited it.
+ */
 export function parseExported(cell: string): ExportedItem | undefined {
   const [flags = ""] = flagsPattern.exec(cell) ?? [];
   const [, version, market, id, priceMinor, quantity, supplied, texts, others = ""] =

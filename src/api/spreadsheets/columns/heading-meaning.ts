@@ -1,7 +1,13 @@
-/** Which column a heading means: `Qty`, `Stock On Hand` and `unitsInStock` are all the quantity. */
+/**
+ * Recognises which item field a column heading names. For example, `Qty`, `Stock On Hand` and `unitsInStock` all name
+ * the quantity.
+ */
 import { columnQualifiers, type ItemColumn, itemColumns } from "./item-columns.ts";
 
-/** How a heading names its column, from the most certain way to the least. */
+/**
+ * The ways in which a heading can match an item field, most certain first: its canonical name, an alias, or a name with
+ * qualifying words.
+ */
 export const matchKinds = ["own name", "other name", "words"] as const;
 
 export interface HeadingMeaning {
@@ -12,12 +18,12 @@ export interface HeadingMeaning {
 /** A longer cell is not treated as a heading. */
 const headingCharactersMax = 100;
 
-/** Matches a remark in brackets. */
+/** Matches a bracketed remark in a heading, such as `(EUR)`. */
 const remark = /[([{](.*?)[)\]}]/g;
 
 const columns = Object.keys(itemColumns) as readonly ItemColumn[];
 
-/** `In_Stock (pcs)` becomes `in stock pcs`. */
+/** Normalises a heading to lower-case words. For example, `In_Stock (pcs)` becomes `in stock pcs`. */
 export function foldHeading(heading: string): string {
   return heading
     .normalize("NFKC")
@@ -27,7 +33,7 @@ export function foldHeading(heading: string): string {
     .trim();
 }
 
-/** Spaces do not count, because headings such as `UNITSINSTOCK` and `Lagermenge` have none. */
+/** Headings are compared without spaces, because some, such as `UNITSINSTOCK` and `Lagermenge`, have none. */
 const withoutSpaces = (text: string): string => text.replaceAll(" ", "");
 
 const columnsByName: ReadonlyMap<string, ItemColumn> = new Map(
@@ -41,7 +47,10 @@ export function findColumnByName(name: string): ItemColumn | undefined {
 
 const anyOf = (names: readonly string[]): string => `(?:${withoutSpaces(names.join("|"))})`;
 
-/** For each column with qualifiers, a pattern of one of its names among qualifiers and other names. */
+/**
+ * For each column that has `columnQualifiers`, builds a pattern that matches one of its names with qualifying words
+ * around it, as in `Current stock level`.
+ */
 function wordPatterns(currency: string): readonly (readonly [ItemColumn, RegExp])[] {
   return columns.flatMap((column) => {
     const qualifiers = columnQualifiers[column];
@@ -56,8 +65,9 @@ function wordPatterns(currency: string): readonly (readonly [ItemColumn, RegExp]
 }
 
 /**
- * Returns the function that tells what a heading means in a market of this currency. Remarks count only if they are part
- * of a name: `Price (in cents)` is one, `Unit price (EUR)` is `unit price`.
+ * Returns a function that maps a heading to the item field that it names, in a market with this currency. A bracketed
+ * remark is ignored unless it is part of a known name: `Price (in cents)` is a known name, while `Unit price (EUR)` is
+ * read as `unit price`.
  */
 export function headingMeanings(currency: string): (heading: string) => HeadingMeaning | undefined {
   const patterns = wordPatterns(currency);
@@ -72,7 +82,10 @@ export function headingMeanings(currency: string): (heading: string) => HeadingM
   };
 }
 
-/** The remarks of a heading that are not part of the column's name. They may change what its numbers mean. */
+/**
+ * Returns the bracketed remarks in a heading that are not part of the column's name. Such a remark may change what the
+ * column's numbers mean.
+ */
 export function remarksOf(heading: string, column: ItemColumn): readonly string[] {
   if (findColumnByName(heading) === column) return [];
   return Array.from(heading.normalize("NFKC").matchAll(remark), ([, text = ""]) => text);

@@ -1,4 +1,4 @@
-/** The columns of a file of items, each with the names that shops and spreadsheets give it. */
+/** The columns of an item import file, each with the headings that shop platforms and spreadsheets use for it. */
 import type { TermColumn } from "./term-columns.ts";
 
 export type ItemColumn =
@@ -23,7 +23,7 @@ export type ColumnCells = Partial<Record<ItemColumn, string>>;
 
 export const numberColumns = ["price", "priceMinor", "quantity", "maxPerOrder", "maxPerCustomer"] as const;
 
-/** The headings under which a count sheet has the units that were found on the shelf. */
+/** The headings that a stocktake sheet uses for the number of units found on the shelf. */
 export const countHeadings: readonly string[] = ["counted", "physical count", "gezählt"];
 
 /** The accepted headings of each column, normalised by `foldHeading`. The first is the canonical name, which exports write. */
@@ -90,7 +90,7 @@ export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...strin
       "selling price",
       "retail price",
       "list price",
-      // Beside this heading, PrestaShop's `Unit price` is that of a litre or a kilogram.
+      // PrestaShop's heading for the price. In its files, `Unit price` is the price per litre or kilogram.
       "price tax excluded or price tax included",
     ],
     ...["preis", "einzelpreis", "stückpreis", "verkaufspreis", "vk", "vk preis", "prix", "prix unitaire"],
@@ -166,8 +166,8 @@ export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...strin
 const words = (...lines: readonly string[]): readonly string[] => lines.join(" ").split(" ");
 
 /**
- * Words that may stand beside a column's name without changing its meaning, as in `Current stock`. With any other word,
- * a heading is about something else: `Units on order`, `Cost price`, `Supplier code`.
+ * Words that may appear beside a column's name without changing its meaning, as in `Current stock`. A heading with any
+ * other word means something else, such as `Units on order`, `Cost price` or `Supplier code`.
  */
 export const columnQualifiers: Readonly<Partial<Record<ItemColumn, readonly string[]>>> = {
   sku: words("stock number no nr nummer"),

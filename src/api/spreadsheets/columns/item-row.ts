@@ -1,4 +1,4 @@
-/** Reads the cells of one row into the values that it gives to an item. */
+/** Parses the cells of one imported row into the values for an item's fields. */
 
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
@@ -15,8 +15,9 @@ import { columnFlag } from "./named-columns.ts";
 import { type TermColumn, termColumns } from "./term-columns.ts";
 
 /**
- * The names that a shop's item gets if an earlier row has its name, such as `Mug (mug-2)`. If the market has an item
- * with such a name, the row matches it, even in a file without the earlier row.
+ * The names of an imported item and its product with the shop's code appended, such as `Mug (mug-2)`. They are used if
+ * an earlier row has the same name. If the market already has an item with such a name, the row matches it, even in a
+ * file without the earlier row.
  */
 export interface CodedNames {
   readonly name: string;
@@ -26,39 +27,56 @@ export interface CodedNames {
 /** A row's identity in the shop system that exported it. Unlike the row's name, this does not depend on other rows. */
 export interface RowSource {
   readonly stored: ItemSource;
-  /** The sources that the same item may have if it was imported in another form, or by version 0.4. */
+  /**
+   * Other identities under which the market may have stored the same item, if it was imported from another file format
+   * or by version 0.4.
+   */
   readonly former: readonly ItemSource[];
-  /** The `variant` of the item's source under any title. Other shops use the same id unless it is unique. */
+  /**
+   * The digest of the item's own id in the shop, which stays the same when the title changes. Unless `isUnique` is set,
+   * other shops may use the same id.
+   */
   readonly id?: { readonly variant: string; readonly isUnique: boolean };
-  /** Absent if the item has an id of its own, instead of a handle and options. */
+  /**
+   * The product's handle (its key in the shop). Absent if the item is identified by its own id, and not by handle and
+   * options.
+   */
   readonly handle?: string;
   /** The item's names in two forms: plain, and with its handle or id appended. */
   readonly plain: CodedNames;
   readonly coded: CodedNames;
 }
 
-/** What a row of a plain table says about its item, if the table has columns such as `Size`. */
+/**
+ * A row's product variant, in a generic table (not a shop platform's export) that has option columns such as `Size`.
+ */
 export interface TableVariant extends Pick<RowSource, "stored" | "plain" | "coded"> {
   /** The name that the product's variants share. */
   readonly name: string;
   readonly options: readonly Pair[];
   /**
-   * Set if this row has no options but `variants` rows of the same name do. `isProduct` means that it seems only to
-   * describe them.
+   * Set if this row has no options, but other rows with the same name do. `variants` is the number of those rows.
+   * `isProduct` means that this row seems to describe their product, and not an item.
    */
   readonly beside?: { readonly variants: number; readonly isProduct: boolean };
 }
 
 /** The fields that match a row to its item, besides name and sku. */
 interface RowIdentity {
-  /** The name in a plain table, if the sku was added to it. */
+  /** In a generic table, the row's original name, if the sku was appended to make it unique. */
   readonly baseName?: string;
-  /** The item's alternative name. Which name it gets depends on whether other rows share its name. */
+  /**
+   * The other name that the item may have in the market. An item's name depends on whether other rows of the file share
+   * it.
+   */
   readonly otherName?: string;
   readonly coded?: CodedNames;
   readonly source?: RowSource;
   readonly variant?: TableVariant;
-  /** The row is the stock that the variants of its product share, or is one of these variants. */
+  /**
+   * `isPool` marks a row that holds a stock shared by all variants of its product. `usesPool` marks one of those
+   * variants.
+   */
   readonly isPool?: true;
   readonly usesPool?: true;
 }
@@ -66,9 +84,9 @@ interface RowIdentity {
 export interface RowCells {
   readonly identity?: RowIdentity;
   readonly cells: Readonly<ColumnCells>;
-  /** The committed units that the shop has deducted from the quantity. */
+  /** The sold but unshipped units that the exporting shop has already deducted from the quantity. */
   readonly committed?: number;
-  /** The cells of the columns that have the quantities of one location. */
+  /** The row's cells in the per-location quantity columns, each with its location. */
   readonly stores: readonly { readonly location: string; readonly cell: string }[];
 }
 
@@ -91,14 +109,14 @@ export interface ItemFileRow extends RowIdentity {
   readonly quantity?: number;
   /** The stocks at other locations. */
   readonly stocks?: readonly FileStock[];
-  /** The committed units that the shop has deducted from the quantities. */
+  /** The sold but unshipped units, by location, that the exporting shop has already deducted from the quantities. */
   readonly committed?: readonly FileStock[];
   readonly product?: string;
   readonly options?: readonly Pair[];
   readonly productTerms?: readonly Pair[];
-  /** The names of the items that this item uses, with the units of each. */
+  /** For a bundle, the names of its component items, with the units of each. */
   readonly uses?: readonly Pair[];
-  /** The item's terms as the file writes them. Numbers have only digits. */
+  /** The item's terms of sale, such as limits and sale dates, as text. Numbers are normalised to plain digits. */
   readonly terms?: Readonly<Partial<Record<TermColumn, string>>>;
   /** The item's state when the file was exported. */
   readonly exported?: ExportedItem;
@@ -116,15 +134,15 @@ export interface RowFormat {
 }
 
 /**
- * Maximum length of a name or sku, far above what an item can have. It bounds the size of bulk lookups. Longer titles
- * are cut.
+ * Maximum length of a name or sku cell, far above what an item can have. It bounds the size of bulk lookups. A longer
+ * title is truncated instead of refused.
  */
 export const textCharactersMax = 1_000;
 
-/** Maximum length of a cell in a column of pairs. It is several times what an item can have. */
+/** Maximum length of a cell with `name=value` pairs. It is several times what an item can have. */
 const pairCharactersMax = 20_000;
 
-/** Matches UTF-8 text that was once decoded as Windows-1252, and the error values of spreadsheets. */
+/** Matches UTF-8 text that was at some point wrongly decoded as Windows-1252, and the Unicode replacement character. */
 export const corruptedTextPattern = /[ÃÂ][\u0080-\u00bfŒœŠšŸŽžƒˆ˜–—‘’‚“”„†‡•…‰‹›€™]|â€|\ufffd/;
 const errorText = /^#(?:N\/A|REF!|NAME\?|VALUE!|DIV\/0!|NUM!|NULL!)$/;
 
@@ -143,13 +161,14 @@ function readTexts(cells: ColumnCells, note: Note): Texts | string {
     );
     if (cell === "") continue;
     const about = (): string => `The ${itemColumns[column][0]} ${JSON.stringify(cell.slice(0, 60))}`;
-    if (errorText.test(cell)) return `${about()} is a spreadsheet's error. Fix the formula.`;
+    if (errorText.test(cell))
+      return `${about()} is a spreadsheet's error value. Fix the formula in that cell.`;
     const most = pairColumns.some((one) => one === column) ? pairCharactersMax : textCharactersMax;
     if (cell.length > most)
       return `${about()}… has ${cell.length} characters, which is too long. Check whether a quotation mark is missing.`;
     const line = toSingleLine(cell);
     if (line !== cell) note(`Line breaks and tabs in the ${itemColumns[column][0]} are read as spaces.`);
-    // Some programs write codes as formulas, so that spreadsheets leave them alone.
+    // Some programs export a code as a formula, such as `="00423"`, so that spreadsheets do not convert it to a number.
     const text = restoreFormulas(/^="(.*)"$/.exec(line)?.[1] ?? line).normalize("NFC");
     const kept = isDescriptive ? shortenWithNote(text, column, note) : text;
     if (corruptedTextPattern.test(kept))
@@ -197,7 +216,8 @@ export function readItemRow(
   if (typeof read === "string") return read;
   const { location = format.location, options, productTerms, uses, product, ...texts } = read;
   const pairs = options === undefined ? [] : readPairs(options);
-  // Without a name and options, the product is the item itself.
+  // A row with a product, but with neither a name nor options, is not a variant: the product column holds the item's
+  // name.
   const isVariant = product !== undefined && (texts.name !== undefined || pairs.length > 0);
   if (product !== undefined) texts.name ??= variantName(product, optionsLabel(pairs));
   if (texts.name === undefined && texts.sku === undefined) return undefined;
@@ -223,7 +243,7 @@ export function readItemRow(
   }
   const exported = parseExported(cells.exported ?? "");
   if (cells.exported && exported === undefined)
-    return `The column "as exported" was changed here. Export again, or empty this cell if the row is a new item.`;
+    return `This row's cell in the column "as exported" was edited, and cannot be read. Export again, or empty this cell if the row is a new item.`;
   return {
     line,
     ...texts,
@@ -248,7 +268,7 @@ function termText(column: TermColumn, cell: string, note: Note): string {
     "A date cell has no time zone, and is read as UTC. For another zone, enter a text such as 2027-03-01T10:00+01:00.",
   );
   if (text.includes(" ")) return `${text}Z`;
-  // The last day is included.
+  // For a date without a time, `availableUntil` includes the whole of that day.
   return `${text} ${column === "availableUntil" ? "23:59:59.999" : "00:00:00"}Z`;
 }
 
@@ -260,7 +280,7 @@ function numberIn(cell: string, { mark }: RowFormat, decimals: number, currency?
   return readNumber(text, { mark: text === cell ? mark : ".", decimals, ...(currency && { currency }) });
 }
 
-/** The most decimal places that a shop stores for a price. */
+/** The maximum number of decimal places that shop platforms store for a price. */
 const shopDecimals = 6;
 
 function readPrice(cell: string, format: RowFormat, note: Note): number | string {
@@ -276,7 +296,7 @@ function readPrice(cell: string, format: RowFormat, note: Note): number | string
 }
 
 export const untrackedNote =
-  "The file does not count this stock. An existing item keeps its own, and a new one starts with 0.";
+  "The file does not count this stock: it gives no number of units. An existing item keeps its quantity, and a new one starts with 0.";
 
 const untrackedPattern = /^(?:in[ _]?stock|unlimited|infinite|∞|untracked|not tracked|unbegrenzt|illimité)$/i;
 const soldOutPattern = /^(?:out[ _]?of[ _]?stock|sold out)$/i;

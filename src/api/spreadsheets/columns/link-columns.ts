@@ -1,4 +1,4 @@
-/** The columns with an item's product and the items that it uses, as exports write them. */
+/** The columns that link an item to its product and to its bundle components, as exports write them. */
 import type { ItemLinks } from "../../../market/items/item-links.ts";
 import { type Pair, writePairs } from "../cells/pair-list.ts";
 import { itemColumns } from "./item-columns.ts";
@@ -8,10 +8,13 @@ export const linkColumns = ["product", "options", "productTerms", "uses"] as con
 
 export type LinkColumn = (typeof linkColumns)[number];
 
-/** Formats pairs as a cell. Returns `undefined` for an empty cell. */
+/** Formats `name=value` pairs as one cell. Returns `undefined` if there are none. */
 export const pairsCell = (pairs: readonly Pair[] = []): string | undefined => writePairs(pairs) || undefined;
 
-/** Formats one link column from the links of an item as the API shows it. Returns `undefined` for an empty cell. */
+/**
+ * Formats the cell of one column that links an item to its product or its bundle components. Returns `undefined` for an
+ * empty cell.
+ */
 export function linkCell(column: LinkColumn, links: ItemLinks | undefined): string | undefined {
   switch (column) {
     case "product":

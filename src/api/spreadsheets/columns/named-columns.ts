@@ -1,19 +1,31 @@
-/** Columns that the user names, as in `--column price="Regular price"`, when a file's headings are not enough. */
+/**
+ * The user's own mapping of headings to item fields, as in `--column price="Regular price"`, for files whose headings
+ * are not recognised.
+ */
 import { findColumnByName, foldHeading } from "./heading-meaning.ts";
 import { type ItemColumn, itemColumns } from "./item-columns.ts";
 
-/** For each column its heading, or its place from 1. Empty: the file has no such column, whatever its headings say. */
+/**
+ * Maps an item field to the heading, or the 1-based column number, that the user chose for it. An empty string means
+ * that the field is not imported, whatever the headings say.
+ */
 export type NamedColumns = ReadonlyMap<ItemColumn, string>;
 
 /** The column's name as one word of a command line: `max-per-order`. */
 export const columnKey = (column: ItemColumn): string => itemColumns[column][0].replaceAll(" ", "-");
 
-/** What to type to name a column, for messages. Without `heading`, a placeholder stands for it. */
+/**
+ * Formats the `--column` option that maps a heading to this column, for use in messages. Without `heading`, it shows a
+ * placeholder.
+ */
 export function columnFlag(column: ItemColumn, heading = "HEADING"): string {
   return `--column ${columnKey(column)}=${JSON.stringify(heading)}`;
 }
 
-/** Reads texts such as `price=Regular price`. Otherwise says what is wrong, beginning with the word `column`. */
+/**
+ * Parses the values of `--column`, such as `price=Regular price`. On error it returns a message that begins with the
+ * word `column`.
+ */
 export function readNamedColumns(texts: readonly string[]): NamedColumns | string {
   const named = new Map<ItemColumn, string>();
   for (const text of texts) {

@@ -9,7 +9,7 @@ import { fixedTermColumns } from "./term-columns.ts";
  */
 export type QuantityMeaning = "onHand" | "available" | "exported";
 
-/** An export has these columns if an item requires shipping. */
+/** The headings of two read-only columns, which an item export has only if some item requires shipping. */
 export const shelfHeadings = ["committed read-only", "on hand read-only"] as const;
 
 const saysOnHand = /[oi]n ?hand|physical|counted|gezählt/;

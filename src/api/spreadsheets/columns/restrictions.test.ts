@@ -11,7 +11,7 @@ async function termsOf(text: string): Promise<readonly unknown[]> {
 
 const retired = { retired: "yes" };
 
-test("a restriction column can retire an item, but never puts an item back on sale", async () => {
+test('a column such as "active" or "Status" can retire an imported item, but never puts an item back on sale', async () => {
   for (const [heading, off, on] of [
     ["active", "false", "true"],
     ["Published", "FALSE", "TRUE"],
@@ -21,7 +21,7 @@ test("a restriction column can retire an item, but never puts an item back on sa
     assert.deepEqual(await termsOf(`name,${heading}\nA,${off}\nB,${on}`), [retired, undefined], heading);
 });
 
-test("a product's restrictions apply to all its variants", async () => {
+test("a selling restriction in a Shopify or WooCommerce product row applies to all of the product's variants", async () => {
   const shopify = "Handle,Title,Option1 Value,Published,Status\ntop,Top,S,FALSE,active\ntop,,M,,";
   assert.deepEqual(await termsOf(shopify), [retired, retired]);
   const woo =
@@ -32,7 +32,7 @@ test("a product's restrictions apply to all its variants", async () => {
   ]);
 });
 
-test("a restriction that the import cannot apply causes a warning for the affected rows", async () => {
+test("a selling restriction that the import cannot apply, such as a minimum order quantity, causes a warning for its rows", async () => {
   const namedColumns = new Map([["retired", ""]] as const);
   for (const [heading, free, cell] of [
     ["active", "1", "0"],

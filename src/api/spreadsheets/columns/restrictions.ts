@@ -1,6 +1,7 @@
 /**
- * Columns with which other systems restrict selling. Each is either imported or reported in a warning. They only ever
- * add a restriction, so an old file cannot put on sale what was retired here.
+ * Recognises the columns with which other systems restrict selling, such as `active` or `Status`. Each is either
+ * imported or reported in a warning. They can only add a restriction, so importing an old file cannot put a retired
+ * item back on sale.
  */
 import type { Note } from "../cells/file-notes.ts";
 import { noPattern, yesPattern } from "../cells/yes-no.ts";
@@ -11,7 +12,7 @@ import { columnFlag, type NamedColumns } from "./named-columns.ts";
 interface Rule {
   /** Matches the heading in lower case, without spaces. */
   readonly heading: RegExp;
-  /** Cells that restrict nothing. */
+  /** Matches the cell values that mean "no restriction". */
   readonly free: RegExp;
   /** The cell values that the import understands, and what they set. Any other value causes a warning. */
   readonly read?: {
@@ -100,7 +101,10 @@ export function findRestrictions(
   });
 }
 
-/** Applies the restrictions to a record, and returns the cells that override the record's own. */
+/**
+ * Reads a record's restriction columns, and returns the values that they set (`retired`, `maxPerOrder`), which override
+ * the record's own cells.
+ */
 export function restrictedCells(
   record: readonly string[],
   restrictions: readonly Restriction[],
@@ -116,7 +120,9 @@ export function restrictedCells(
         `The item is ${read.column === "retired" ? "retired" : "limited to one per order"} because of ${JSON.stringify(heading)}. To prevent that, say ${columnFlag(read.column, "")}.`,
       );
     } else
-      note(`${JSON.stringify(heading)} may restrict selling, but is not applied. Check the item's terms.`);
+      note(
+        `${JSON.stringify(heading)} may restrict selling, but is not applied. Check the item's terms of sale after the import.`,
+      );
   }
   return cells;
 }

@@ -3,7 +3,9 @@ import { restoreFormulas } from "../cells/formula-text.ts";
 
 export interface FileLocation {
   readonly name: string;
-  /** Whether the location's stock is for sale. If the file does not say, a new location sells. */
+  /**
+   * Whether the location's stock is for sale. If the file does not say, a newly created location's stock is for sale.
+   */
   readonly sells?: boolean;
 }
 

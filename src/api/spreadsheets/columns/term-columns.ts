@@ -1,7 +1,10 @@
-/** The columns with the terms on which items are sold, as exports write them. */
+/** The columns for an item's terms of sale, such as purchase limits and sale dates, as exports write them. */
 import type { ItemTerms } from "../../../market/items/item-terms.ts";
 
-/** Every export has these columns. `as exported` has a fingerprint of each, so the list must not change. */
+/**
+ * Every item export has these columns. The `as exported` cell holds a fingerprint of each, so this list must not
+ * change.
+ */
 export const fixedTermColumns = [
   "retired",
   "maxPerOrder",
@@ -18,7 +21,7 @@ export const termColumns = [...fixedTermColumns, ...flagColumns] as const;
 
 export type TermColumn = (typeof termColumns)[number];
 
-/** Formats one of an item's terms as a cell. Returns `undefined` for an empty cell. */
+/** Formats one of an item's terms of sale as a cell. Returns `undefined` for an empty cell. */
 export function termCell(column: TermColumn, terms: ItemTerms | undefined): string | undefined {
   const value = terms?.[column];
   if (value === undefined) return undefined;

@@ -1,4 +1,7 @@
-/** Finds columns of yes and no by their cells, because a heading in any language may mean "not for sale". */
+/**
+ * Detects yes/no columns by their cell values, so that the import can warn if it ignores one. Its heading, in whatever
+ * language, may mean "not for sale".
+ */
 import { noPattern, yesPattern } from "../cells/yes-no.ts";
 import { listHeadings } from "./column-choice.ts";
 import { shelfHeadings } from "./quantity-meaning.ts";
@@ -11,7 +14,7 @@ const otherWords =
 /** These letters mean yes beside `N` or `F`, but alone they may be sizes. */
 const initials = /^[ost]$/i;
 
-/** Shops' files have many yes/no columns. A column whose heading has one of these words does not take an item off sale. */
+/** Matches the headings of shop platforms' yes/no columns that have no bearing on whether an item is for sale. */
 const shopSettings =
   /featured|review|at?tribut|tax|gift|image|position|sort|weight|grams|backorder|config|decimal|increments|google|ship|on sale|condition|alert|modifier|markdown/i;
 
@@ -21,7 +24,7 @@ export class YesNoColumns {
   /** The indexes of the columns that have contained only yes and no so far, each with up to two of its values. */
   readonly #candidates = new Map<number, Set<string>>();
 
-  /** Columns that are known as restrictions have warnings of their own. */
+  /** The columns in `restrictions` are excluded, because they have their own warnings. */
   constructor(headings: readonly string[], restrictions: readonly Restriction[], isShopFile: boolean) {
     this.#headings = headings;
     this.#isShopFile = isShopFile;
@@ -44,7 +47,8 @@ export class YesNoColumns {
 
   #saysYesOrNo(place: number): boolean {
     const [first, second] = this.#candidates.get(place) ?? [];
-    // Shops fill the numbers that nobody has entered with 0 or 1.
+    // Shop platforms fill unused numeric columns with 0 or 1, so a column with only one such value is not a yes/no
+    // column.
     return first !== undefined && !(this.#isShopFile && second === undefined && /^\d/.test(first));
   }
 
@@ -52,7 +56,7 @@ export class YesNoColumns {
     const unread = this.#headings.filter((_, place) => this.#saysYesOrNo(place) && isIgnored(place));
     if (unread.length === 0) return [];
     return [
-      `These columns say yes or no, and were not read: ${listHeadings(unread)}. If one says which items are for sale, name it "active", and write yes or no in it.`,
+      `These yes/no columns were not read: ${listHeadings(unread)}. If one says which items are for sale, name it "active", and write yes or no in it.`,
     ];
   }
 }

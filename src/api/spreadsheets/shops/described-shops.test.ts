@@ -105,19 +105,19 @@ const files: readonly (readonly [format: string, lines: readonly string[], rows:
 ];
 
 for (const [format, lines, rows] of files)
-  test(`a shop's file is read according to its declared format: ${format}, ${lines[0]?.slice(0, 20)}`, async () => {
+  test(`a shop platform's export is recognised by its headings, and gives the expected items: ${format}, ${lines[0]?.slice(0, 20)}`, async () => {
     const read = await readFile(lines.join("\n"));
     assert.deepEqual([read.format, read.rows], [format, rows]);
   });
 
-test("a sku that is too long is left out, and options with the same name are numbered", async () => {
+test("importing a shop's export drops a sku that is too long, and numbers two options that have the same name", async () => {
   const headings = "Handle,SKU,Name,Sold by weight,Option 1 name,Option 1 value,Option 2 name,Option 2 value";
   const { rows, warnings } = await readFile(`${headings}\nrug,${"x".repeat(65)},Rug,N,Size,2,Size,3`);
   assert.deepEqual(rows, ["Rug - 2 / 3 of Rug (Size=2; Size 2=3)"]);
   assert.match(warnings.join(), /sku is too long/);
 });
 
-test("handles match in any Unicode normal form, and a variant with a different handle causes a warning", async () => {
+test("a variant finds its product by handle in any Unicode normal form, and causes a warning if no product has its handle", async () => {
   const read = (handle: string) =>
     readFile(
       [
@@ -131,7 +131,7 @@ test("handles match in any Unicode normal form, and a variant with a different h
     assert.match((await read(handle)).warnings.join(), /product is not in the file/);
 });
 
-test("a surcharge is added to a price with a currency symbol, which must match the market's currency", async () => {
+test("a Wix variant's surcharge is added to its product's price, unless either has another currency's symbol", async () => {
   const priced = async (price: string, surcharge: string): Promise<string> => {
     const headings = "handleId,fieldType,name,price,surcharge,productOptionName1,productOptionDescription1";
     return (

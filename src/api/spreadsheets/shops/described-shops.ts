@@ -1,6 +1,7 @@
 /**
- * Systems that need no reader of their own. To add one, describe it here. Columns that are not listed, and those that
- * restrict selling, are recognised as in any table.
+ * The shop platforms whose exports can be read from a declaration alone, without custom code. To support another one,
+ * declare it here. Columns that a declaration does not list, and those that restrict selling, are recognised as in any
+ * other table.
  */
 
 import { noPattern } from "../cells/yes-no.ts";
@@ -11,11 +12,11 @@ import { type ShopFormat, shippingOfType } from "./shop-format.ts";
 interface ShopDescription
   extends RowLayout,
     Pick<ShopFormat, "name" | "signs" | "columns" | "translations" | "hasNoIds"> {
-  /** Captures the store in the heading of its quantities. */
+  /** Matches the heading of a per-location quantity column, and captures the location's name. */
   readonly stores?: RegExp;
   /** Matches the part of a heading to ignore. */
   readonly remark?: RegExp;
-  /** Matches the part of a cell to ignore, for each column. */
+  /** For each column, a pattern for the part of a cell that is removed before the cell is read. */
   readonly dropped?: Readonly<Partial<Record<ItemColumn, RegExp>>>;
 }
 
@@ -36,7 +37,7 @@ export function formatOf(description: ShopDescription): ShopFormat {
   };
 }
 
-/** Expands numbered headings, in which `#` is the placeholder for the number. */
+/** Builds the heading pairs for options 1, 2 and so on, by replacing `#` in `name` and `value` with each number. */
 export const numberedHeadings = (
   name: string,
   value: string,
@@ -51,7 +52,7 @@ const descriptions: readonly ShopDescription[] = [
     hasNoIds: true,
     signs: ["Title", "Currency code", "Materials", "Image1"],
     columns: { name: ["Title"], title: ["Description"] },
-    // A listing with variations has a list of skus.
+    // An Etsy listing with variations has a comma-separated list of skus, which is dropped.
     dropped: { sku: /^.*,.*/s },
     hasChoices: [/./, "Variation 1 values"],
   },

@@ -1,6 +1,7 @@
 /**
- * Magento's catalog and its stock sources. A `configurable` product lists its variants, which are rows of their own:
- * `sku=A,size=S|sku=B,size=M`. Rows with a store view only translate another row.
+ * Reads Magento's catalog and stock source exports. A `configurable` product lists its variants, as in
+ * `sku=A,size=S|sku=B,size=M`, and each variant also has its own row. A row with a store view is only a translation of
+ * another row.
  */
 import type { Note } from "../cells/file-notes.ts";
 import {
@@ -22,7 +23,7 @@ function createReader(): ShopReader {
       if (row("store_view_code") === "") skus.add(row("sku"));
       if (product === "") return;
       for (const variation of row("configurable_variations").split("|")) {
-        // A value may contain commas.
+        // Split only at commas that precede `name=`, because a value may contain commas.
         const pairs = variation.split(/,(?=\s*\w+=)/).map((pair) => {
           const [name = "", ...value] = pair.split("=");
           return { name: name.trim(), value: value.join("=").trim() };
@@ -46,7 +47,10 @@ function createReader(): ShopReader {
   };
 }
 
-/** Magento does not sell units that are marked as out of stock. */
+/**
+ * Returns a converter that reads a quantity as 0 if the column `status` marks it as out of stock, because Magento does
+ * not sell such units.
+ */
 const zeroIfOutOfStock =
   (status: string) =>
   (cell: string, row: ShopRow, note: Note): string => {

@@ -1,4 +1,7 @@
-/** PrestaShop's products: its template for imports, and the export of its list. Neither has combinations. */
+/**
+ * Reads PrestaShop's product files: its import template, and the export of its product list. Neither contains variants
+ * (PrestaShop's "combinations").
+ */
 import { noteOtherPrice, retiredCellConverter, type ShopFormat } from "./shop-format.ts";
 
 const prices = [

@@ -1,4 +1,7 @@
-/** Reads a shop's rows, given a description of how they group into products. Each list of headings holds alternatives. */
+/**
+ * Reads the rows of a shop platform's export, given a `RowLayout` that says how they group into products and variants.
+ * Wherever a layout lists several headings, they are alternatives.
+ */
 
 import { foldName } from "../../../market/values/names.ts";
 import type { Note } from "../cells/file-notes.ts";
@@ -24,30 +27,36 @@ type Condition = readonly [cell: RegExp, ...headings: string[]];
 
 export interface RowLayout {
   /**
-   * The column whose value all rows of a product share; by default the name. A row with neither belongs to the product
-   * above.
+   * The column whose value all rows of one product share; by default the name column. A row with neither a handle nor a
+   * name belongs to the product of the previous row.
    */
   readonly handle?: readonly string[];
   /** The column in which a variant gives the sku, id or name of its product. */
   readonly parent?: readonly string[];
-  /** Rows that belong to the product above, whatever their name and handle say. */
+  /** Matches rows that belong to the product of the previous row, whatever their name and handle are. */
   readonly isChild?: Condition;
-  /** Rows that list all choices of their options. */
+  /** Matches product rows, whose option columns list all available choices instead of one variant's values. */
   readonly isProduct?: Condition;
-  /** The headings of each option's name and value. If no row has the name, the value's heading is the name. */
+  /**
+   * For each option, the headings of its name column and its value column. If no row gives the option's name, the
+   * heading of the value column is used as the name.
+   */
   readonly options?: readonly (readonly [name: string, value: string])[];
-  /** A cell with all options. The pattern captures each name and value. */
+  /** A column that has all of a variant's options in one cell. The pattern captures each option's name and value. */
   readonly optionList?: Condition;
-  /** A cell with further options, such as `size=42; color=red` or `XL`. */
+  /** A column with further options, written like `size=42; color=red` or `XL`. */
   readonly optionCell?: readonly string[];
   /** The column with the amount that a variant adds to its product's price. */
   readonly surcharge?: string;
-  /** The column that says no or `none` if stock is not tracked, and `product` if the variants share one stock. */
+  /**
+   * The column that says how stock is tracked: "no" or `none` if it is not, and `product` if the variants share one
+   * stock.
+   */
   readonly tracking?: readonly string[];
   readonly discounts?: readonly string[];
   /** The conditions under which rows are skipped, keyed by the reason. */
   readonly skipped?: Readonly<Record<string, Condition>>;
-  /** Rows with choices that the file does not list as variants. */
+  /** Matches rows of products that have variants which the file does not list as rows. */
   readonly hasChoices?: Condition;
 }
 
@@ -69,7 +78,7 @@ export function optionsOf(row: ShopRow, layout: RowLayout, names: readonly strin
     );
   }
   const options = (layout.options ?? []).flatMap(([name, heading], i) => {
-    // A colour may follow its code: `#ffffff:white`.
+    // Strip the colour code that may precede a colour's name, as in `#ffffff:white`.
     const value = row(heading).replace(/^(?:#\w+|rgb\(.*?\)):/i, "");
     if (/^(?:default (?:title|option value))?$/i.test(value)) return [];
     return [{ name: (name && row(name)) || names[i] || heading, value }];
@@ -77,13 +86,19 @@ export function optionsOf(row: ShopRow, layout: RowLayout, names: readonly strin
   return [...options, ...optionsIn(row(...(layout.optionCell ?? [])).slice(0, 1_000))];
 }
 
-/** A list, or a text of more than two words, is taken for a description and not for an option. */
+/**
+ * Parses a cell of options: `name=value` pairs, or one value. A list, or a text of more than two words, is assumed to
+ * be a description, and gives no options.
+ */
 function optionsIn(cell: string): readonly Pair[] {
   if (cell.includes("=")) return readPairs(cell).filter(({ name, value }) => name !== "" && value !== "");
   return /^[^\s,;|]+(?:\s[^\s,;|]+)?$/.test(cell) ? [{ name: "Option", value: cell }] : [];
 }
 
-/** If either number is unclear, the result is a text that the import refuses. */
+/**
+ * Adds a variant's surcharge to its product's price. If either number is ambiguous or invalid, it returns a text that
+ * the import will refuse as a price.
+ */
 function withSurcharge(price: string, surcharge: string): string {
   if (surcharge === "") return price;
   const minus = /(?<=^\D{0,5})[-−]/;
@@ -118,7 +133,10 @@ interface Variants {
   units: number;
   hasQuantity: boolean;
   lacksPrice: boolean;
-  /** Set if a variant has no name, or names its parent, so the product's row cannot be an item of its own. */
+  /**
+   * Set if some variant has no name of its own or refers to its parent. The product's row then cannot be a separate
+   * item.
+   */
   needsProduct: boolean;
   readonly skus: Set<string>;
 }
@@ -129,7 +147,7 @@ export class LayoutReader implements ShopReader {
   readonly #layout: RowLayout;
   readonly #products = new Map<string, Product>();
   readonly #variants = new Map<string, Variants>();
-  /** Products with several rows. */
+  /** The keys of the products that have several rows. */
   readonly #repeated = new Set<string>();
   readonly #above = { survey: "", item: "" };
 
@@ -169,7 +187,7 @@ export class LayoutReader implements ShopReader {
       note("The variant's product is not in the file, so it is read as an item by itself.");
     const options = optionsOf(row, layout);
     if (product === undefined || (!isVariant && !own.name)) return { id: "", cells, options };
-    // In a plain table, a size or colour alone does not make a row a variant, so the row keeps its ordinary name.
+    // In a generic table, a size or colour alone does not make a row a variant, so the row keeps its ordinary name.
     if (layout.parent && isVariant && !this.#repeated.has(key)) return { id: product.id, cells, options };
     const counts = product.keys.flatMap((one) => this.#variants.get(one) ?? []);
     const beside = this.#besideVariants(product, counts);
@@ -191,13 +209,15 @@ export class LayoutReader implements ShopReader {
     if (counts.length === 0) {
       if (matchesCondition(row, layout.hasChoices))
         note("The file has no rows for the product's variants, so it becomes one item.");
-      // Without a handle, neither the name nor the sku need be unique.
+      // Without a handle, the id combines name and sku, because neither need be unique by itself.
       return row(...(layout.handle ?? []))
         ? { id: product.id, cells }
         : { id: `${key}\n${own.sku}`, hint: "", cells };
     }
     if (!isPooled) return "it is a product, whose variants are the items";
-    note("The product's stock becomes a retired item, which its variants use.");
+    note(
+      "The variants share the product's stock, so that stock is imported as a retired item, which its variants use.",
+    );
     return { id: product.id, cells: { price: "0", retired: "yes" }, isPool: true };
   }
 
@@ -220,8 +240,9 @@ export class LayoutReader implements ShopReader {
   }
 
   /**
-   * In a plain table, a row without options may be an item that only shares its name with variants. Returns `undefined` if
-   * the row is certainly their product, or their shared stock.
+   * In a generic table, a row without options may be a separate item that merely has the same name as some variants.
+   * Returns the number of those variants, and whether the row seems to be their product. Returns `undefined` if the row
+   * is certainly their product, or their shared stock.
    */
   #besideVariants(
     { cells, isVariant }: Product,
@@ -242,7 +263,7 @@ export class LayoutReader implements ShopReader {
     const { surcharge, optionList, parent } = this.#layout;
     const { id, cells: shared } = product;
     const { name = "" } = shared;
-    // Some systems allow two options of one name.
+    // Some platforms allow two options with the same name, so the later one gets a number.
     const given = optionsOf(row, this.#layout, product.optionNames).map((option, i, all) =>
       all.findIndex((other) => foldName(other.name) === foldName(option.name)) < i
         ? { ...option, name: `${option.name} ${i + 1}` }
@@ -251,7 +272,8 @@ export class LayoutReader implements ShopReader {
     const options = given.length > 0 ? given : [{ name: "Variant", value: own.sku || own.name || "" }];
     const cells = { ...own };
     if (optionList !== undefined || keyOf(own.name ?? "") === keyOf(name)) cells.name = "";
-    // A variant does not inherit a sibling's price. If each row is complete, it does not inherit the terms either.
+    // If the product's first row is itself a variant, its price is not inherited. If this row also has its own name,
+    // the terms of sale are not inherited either.
     const terms =
       product.isVariant && own.name
         ? []
@@ -286,7 +308,7 @@ export class LayoutReader implements ShopReader {
     )?.[0];
   }
 
-  /** Finds the key of the row's product. */
+  /** Finds the key of the product that the row belongs to, and whether the row is a variant. */
   #place(
     row: ShopRow,
     { name }: ColumnCells,

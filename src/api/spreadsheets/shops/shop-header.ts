@@ -39,10 +39,10 @@ export function shopHeader(
 ): ShopHeader {
   const { bareHeading } = format;
   const own = bareHeading === undefined ? keys : headings.map((heading) => keyOf(bareHeading(heading)));
-  // Names of stores may differ only in punctuation.
+  // Try an exact match first, because the headings of two locations may differ only in punctuation.
   const find = (heading: string): number =>
     headings.includes(heading) ? headings.indexOf(heading) : own.indexOf(keyOf(heading));
-  // Each row asks for the same few headings.
+  // Cache the column indexes, because every row looks up the same few headings.
   const places = new Map<string, number | undefined>();
   const placeOf = (heading: string): number | undefined => {
     if (!places.has(heading))

@@ -1,7 +1,7 @@
 /**
- * Shopify's files of products and of inventory. Rows with the same handle are variants of one product, and only the
- * first has what they share. Products have had two sets of headings. The inventory has either a column for each store,
- * or a row for each variant and store.
+ * Reads Shopify's product and inventory exports. Rows with the same handle are variants of one product, and only the
+ * first row has the product's shared fields. The product export exists with an old and a new set of headings. The
+ * inventory export has either a column for each location, or a row for each variant and location.
  */
 
 import { foldHeading } from "../columns/heading-meaning.ts";
@@ -47,7 +47,7 @@ function createReader(): ShopReader {
       const { name = "", ...shared } = product?.cells ?? {};
       const values = options.map(({ value }) => value);
       const item = { id: handle && [handle, ...values].join("\n"), hint: handle };
-      // Shopify gives this option to a product without variants.
+      // Shopify gives the option value "Default Title" to a product without variants.
       if (name === "" || values.every((value) => /^default title$/i.test(value)))
         return { ...item, cells: { ...shared, name } };
       return {
@@ -59,7 +59,7 @@ function createReader(): ShopReader {
   };
 }
 
-/** Exports put an apostrophe before codes of digits, so that spreadsheets keep them. */
+/** Removes the apostrophe that Shopify puts before a numeric sku to stop spreadsheets from converting it. */
 const sku = (cell: string): string => cell.replace(/^'(?=\d)/, "");
 
 const stockCell = (cell: string): string => (/^not stocked$/i.test(cell) ? "" : cell);
@@ -81,7 +81,10 @@ export const shopifyProducts: ShopFormat = {
   open: createReader,
 };
 
-/** Units on hand include those that are sold and not yet shipped. Only the others can be sold here. */
+/**
+ * Computes the available quantity in a row of Shopify's inventory. Its "On hand" includes units that are sold and not
+ * yet shipped, or otherwise unavailable, so those are subtracted.
+ */
 function availableQuantity(cell: string, row: ShopRow): string {
   const state = (name: string): string => stockCell(row(`${name} (not editable)`, name));
   const counted = row("On hand (new)") || row("On hand");
@@ -116,7 +119,7 @@ export const shopifyInventoryRows: ShopFormat = {
   committed: ["Committed (not editable)", "Committed"],
 };
 
-/** Any heading that does not match this pattern is the name of a store. */
+/** In Shopify's inventory export, any heading that does not match this pattern is the name of a location. */
 const nonStoreHeading = /^(?:handle|title|sku|barcode|price|hscode|coo|binname|(?:option\d|variant).*)$/;
 
 export const shopifyInventoryColumns: ShopFormat = {

@@ -1,4 +1,6 @@
-/** Square's item library. Each row is a variation of the item that it names, with several columns for each store. */
+/**
+ * Reads Square's item library export. Each row is one variation of an item, and has several columns for each location.
+ */
 import { cleanName } from "../../../market/values/names.ts";
 import {
   noteOtherPrice,
@@ -14,7 +16,9 @@ const isRegular = (row: ShopRow): boolean =>
   /^(?:regular)?$/i.test(row("Variation Name")) && row("Option Value 1") === "";
 
 function createReader(): ShopReader {
-  /** Items that have variations other than the one that Square gives to every item. */
+  /**
+   * The names of the items that have real variations, and not only the "Regular" one that Square gives to every item.
+   */
   const products = new Set<string>();
   return {
     survey(row, { name = "" }) {
@@ -52,7 +56,7 @@ export const square: ShopFormat = {
     retired: ["Archived"],
   },
   values: {
-    // The seller enters such a price at the till.
+    // A "variable" price is entered by the seller at the till, so the row gives no price.
     price: (cell) => (/^vari(?:able|es)$/i.test(cell) ? "" : cell),
   },
   hasTokens: true,

@@ -1,6 +1,7 @@
 /**
- * Vendure's file for importing products. A row without a name is another variant of the product above. Lists are
- * separated by `|`. Of translated columns, such as `name:en`, the first is read.
+ * Reads Vendure's product import file. A row without a name is another variant of the product in the previous row.
+ * Lists within a cell are separated by `|`. If a column exists in several languages, such as `name:en`, the first is
+ * read.
  */
 import type { ColumnCells } from "../columns/item-columns.ts";
 import type { ShopFormat, ShopReader } from "./shop-format.ts";

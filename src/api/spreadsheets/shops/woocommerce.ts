@@ -1,6 +1,7 @@
 /**
- * WooCommerce's export of products. A `variation` names its `variable` product by sku or as `id:12`. If the product
- * counts the stock for its variations, it becomes a retired item that they use.
+ * Reads WooCommerce's product export. A `variation` row refers to its `variable` product by sku or as `id:12`. If the
+ * stock is kept on the product instead of its variations, the product is imported as a retired item, on whose stock the
+ * variations draw.
  */
 import { integerId } from "../cells/spoiled-codes.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
@@ -17,7 +18,7 @@ import {
 /** Maximum number of attribute columns that are read. WooCommerce itself has no limit. */
 const attributesMax = 20;
 
-/** A row may have several types: `variation, virtual`. */
+/** Whether the row has this product type. A row may have several, as in `variation, virtual`. */
 const hasType = (type: string, row: ShopRow): boolean =>
   row("Type")
     .toLowerCase()
@@ -34,8 +35,8 @@ function createReader(): ShopReader {
   /** The products whose stock is shared by variations, by the identifier that those variations use. */
   const shared = new Set<string>();
   /**
-   * The products that share their stock with a virtual variation. That stock must not require shipping, or the
-   * variation would too.
+   * The products that share their stock with a virtual variation. The item that holds such a stock must not require
+   * shipping, or the virtual variation would require it too.
    */
   const virtual = new Set<string>();
   return {
@@ -53,7 +54,9 @@ function createReader(): ShopReader {
       if (hasType("variable", row)) {
         if (!cells.quantity || !keysOf(row).some((key) => shared.has(key)))
           return "it is a product, whose variants are the items";
-        note("The product's stock becomes a retired item, which its variants use.");
+        note(
+          "The variants share the product's stock, so that stock is imported as a retired item, which its variants use.",
+        );
         const shipping = keysOf(row).some((key) => virtual.has(key)) && { requiresShipping: "no" };
         return { id, hint: row("ID"), cells: { price: "0", retired: "yes", ...shipping }, isPool: true };
       }

@@ -1,10 +1,13 @@
-/** What the format of a cell says about its number (ECMA-376, part 1, 18.8.30 and 18.8.31). */
+/**
+ * Interprets the number format of an .xlsx cell: date, scientific, zero-padded or currency (ECMA-376, part 1, 18.8.30
+ * and 18.8.31).
+ */
 import { currenciesOf } from "../cells/numbers.ts";
 
 export interface CellFormat {
   readonly isDate?: true;
   readonly isScientific?: true;
-  /** The width to which an integer is filled with zeros. */
+  /** The width to which an integer is padded with leading zeros. */
   readonly digits?: number;
   /** The currency symbol or code that is shown beside the number. */
   readonly currency?: string;
@@ -21,7 +24,10 @@ const builtInDates = [
 
 const builtInScientific = 11;
 
-/** `code`: absent for built-in formats, whose currency is that of whoever opens the file. */
+/**
+ * Interprets a number format, given its id and its format code. Built-in formats have no `code`, and give no currency,
+ * because theirs depends on the locale of whoever opens the file.
+ */
 export function cellFormat(id: number, code: string | undefined): CellFormat {
   if (code === undefined ? id === builtInScientific : /^0\.0+E\+0+$/i.test(code))
     return { isScientific: true };
@@ -30,7 +36,8 @@ export function cellFormat(id: number, code: string | undefined): CellFormat {
   if (/^0{2,15}$/.test(code)) return { digits: code.length };
   const symbols = code.replace(/"[^"]*"|[\\_*].|\[[^\]]*\]|(?<=s)[.,]0+/g, "");
   if (/[dmyhs]/i.test(symbols) && !/[0#?]|general|standard/i.test(symbols)) return { isDate: true };
-  // `[$¥-411]` shows a sign, and `[$-411]` only names a language. `_€` is a space as wide as that sign.
+  // Keep only the characters that are displayed. `[$¥-411]` displays ¥, while `[$-411]` only names a locale, and `_€`
+  // is a space as wide as €.
   const shown = code.replace(/[_*].|\[(?:\$([^\]-]*))?[^\]]*\]|["\\]/g, "$1").normalize("NFKC");
   const currency = shown.match(/[\p{L}\p{Sc}]+/gu)?.find((sign) => currenciesOf(sign).length > 0);
   return currency === undefined ? {} : { currency };

@@ -1,4 +1,4 @@
-/** The part of `saxen` that is used. The package has no types. */
+/** Type declarations for the part of the XML parser `saxen` that Bazaar uses. The package has none of its own. */
 declare module "saxen" {
   type Decode = (text: string) => string;
   export class Parser {

@@ -4,22 +4,28 @@ import { Parser } from "saxen";
 import { type Entry, fromBufferPromise } from "yauzl";
 import { workbookLimits } from "./workbook-limits.ts";
 
-/** The message is a sentence for the user. */
+/** Thrown when a workbook cannot be imported. The message is a sentence for the user. */
 export class WorkbookRefusal extends Error {}
 
-/** Names have no namespace prefix. */
+/**
+ * Callbacks for the elements and text of an XML document. Element and attribute names are passed without their
+ * namespace prefix.
+ */
 export interface XmlVisitor {
   open(name: string, attribute: (name: string) => string | undefined): void;
   text?(text: string): void;
   close?(name: string): void;
 }
 
-/** Resolves with false if the archive has no such part. */
+/** Streams one XML file of the workbook's archive to `visitor`. Resolves to false if the archive has no such file. */
 export type ReadPart = (path: string, visitor: XmlVisitor) => Promise<boolean>;
 
 const localName = (name: string): string => name.slice(name.indexOf(":") + 1);
 
-/** The XML parser truncates character references to 16 bits, which would corrupt emoji. */
+/**
+ * Decodes character references above U+FFFF before the XML parser sees them. The parser truncates them to 16 bits,
+ * which would corrupt emoji.
+ */
 const decodeAstralReferences = (text: string): string =>
   text.replace(/&#([1-9]\d{4,5}|x[1-9a-f][\da-f]{4});/gi, (_, code: string) =>
     String.fromCodePoint(Number(`0${code}`)),
@@ -32,7 +38,7 @@ export async function openArchive(bytes: Uint8Array): Promise<ReadPart> {
   if (archive.entryCount > parts) throw new WorkbookRefusal(`The workbook has more than ${parts} parts.`);
   const entries = new Map<string, Entry>();
   for await (const entry of archive.eachEntry()) entries.set(entry.fileName, entry);
-  // Sizes in the archive's directory may be wrong, so the bytes are counted as they come.
+  // The sizes in the zip directory may be false, so the unpacked bytes are counted as they are read.
   let size = 0;
   return async (path, visitor) => {
     const entry = entries.get(path);

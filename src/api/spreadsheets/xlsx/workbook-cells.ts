@@ -1,27 +1,28 @@
 /**
- * Converts a workbook's cells to CSV cells, so that one reader serves both formats. A row stays one line. A number
- * keeps its decimal point, whichever decimal mark the text cells use.
+ * Converts a workbook's cells to CSV cells, so that one reader serves both formats. Each row stays on one line. A
+ * numeric cell is always written with a decimal point, whichever decimal mark the sheet's text cells use.
  */
 import { dayMs } from "../../../lib/iso-time.ts";
 
 /**
- * A marker appended to a number whose decimal mark is certainly a point. The display format follows it: nothing, a
- * currency, or `date`. XML forbids this character, so no text contains it.
+ * A marker appended to a numeric cell, to show that its decimal mark is certainly a point. The cell's display format
+ * follows the marker: nothing, a currency, or `date`. XML forbids this character, so no text cell contains it.
  */
 const numberMarker = "\uffff";
 
-/** Stands for a formula whose value was not saved. */
+/** The placeholder text for a formula cell whose value was not saved in the workbook. */
 export const uncomputedFormula = "#FORMULA!";
 
 /** Spreadsheets show this many significant digits. The others are noise: 0.1 + 0.2 is stored as 0.30000000000000004. */
 const significantDigits = 15;
 
-/** Converts a number, as the workbook stores it, to a cell. */
+/** Converts a number, as the workbook's XML stores it, to the text of a CSV cell. */
 export function numberCell(stored: string, currency = ""): string {
   if (currency === "" && /^\d{1,15}$/.test(stored)) return stored;
   const number = Number(Number(stored).toPrecision(significantDigits));
   if (!Number.isFinite(number)) return stored;
-  // A code this long has lost digits. Writing it with an exponent lets the import detect that.
+  // A number with more than 15 digits, such as a long barcode, has lost digits. Writing it with an exponent lets the
+  // import detect that.
   if (Math.abs(number) >= 10 ** significantDigits) return number.toExponential().toUpperCase();
   return currency === "" && Number.isInteger(number) ? String(number) : `${number}${numberMarker}${currency}`;
 }
@@ -41,13 +42,18 @@ export function serialTime(days: number, countsFrom1904: boolean): number {
   return epoch + Math.round((days * dayMs) / 1_000) * 1_000;
 }
 
-/** A workbook's times have no zone. */
+/**
+ * Converts a time to the text of a CSV cell, marked as a date. The text has no time zone, because workbooks store none.
+ */
 export function dateCell(ms: number): string {
   const date = new Date(ms);
   if (Number.isNaN(date.getTime())) return "#VALUE!";
   return `${date.toISOString().slice(0, -5).replace("T00:00:00", "").replace("T", " ")}${numberMarker}date`;
 }
 
-/** Formats a CSV cell. Line breaks become vertical tabs, which are white space but do not shift line numbers. */
+/**
+ * Quotes a CSV cell if necessary. Line breaks become vertical tabs, which count as white space but do not shift line
+ * numbers.
+ */
 export const csvCell = (text: string): string =>
   /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""').replace(/[\r\n]/g, "\v")}"` : text;

@@ -1,4 +1,7 @@
-/** Reads what the sheets of a workbook have in common. */
+/**
+ * Reads the data that all sheets of a workbook share: the list of sheets, the shared strings, the cell formats and the
+ * settings.
+ */
 import { posix } from "node:path";
 import { type CellFormat, cellFormat } from "./cell-format.ts";
 import { type ReadPart, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
@@ -14,7 +17,9 @@ export interface WorkbookContents {
   readonly needsCalculation: boolean;
 }
 
-/** Calls `take` with the value of each `element`: its texts, without formulas and phonetic guides. */
+/**
+ * Returns an XML visitor that calls `take` with the text of each `element`, leaving out formulas and phonetic guides.
+ */
 export function valuesOf(element: string, take: (value: string) => void): Required<XmlVisitor> {
   let [value, isValue, isPhonetic] = ["", false, false];
   return {

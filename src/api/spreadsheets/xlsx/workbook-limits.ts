@@ -1,4 +1,7 @@
-/** A workbook that exceeds these limits is refused. The reader's memory is its heap, the CSV text, and a copy of the file. */
+/**
+ * A workbook that exceeds these limits is refused. Together they bound the reading thread's memory: its heap, the CSV
+ * text, and a copy of the file.
+ */
 export const workbookLimits = {
   /** Maximum size of the XML that is read. Pictures are not unpacked. */
   unpackedBytes: 128 * 1024 * 1024,
@@ -7,11 +10,16 @@ export const workbookLimits = {
   /** Maximum size of one tag or text. */
   tokenBytes: 4 * 1024 * 1024,
   parts: 5_000,
-  /** The rows of each sheet times its columns, up to its last value, summed over the sheets. */
+  /**
+   * Maximum number of cells in all sheets together. Each sheet counts as its rows times its columns, up to its last
+   * value.
+   */
   cells: 20_000_000,
   /** Maximum number of columns in a sheet, as in Excel. */
   columns: 16_384,
-  /** The heap must hold the shared texts, at up to two bytes a character. */
+  /**
+   * The heap limit of the reading thread. It must hold the workbook's shared strings, at up to two bytes per character.
+   */
   heapMiB: 320,
   readMs: 120_000,
 } as const;

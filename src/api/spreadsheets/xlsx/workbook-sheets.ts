@@ -1,4 +1,4 @@
-/** Turns the sheets of a workbook into CSV, cell by cell. It takes seconds, so it runs in a thread. */
+/** Converts the sheets of a workbook to CSV, cell by cell. This can take seconds, so it runs in a worker thread. */
 import { type FileProblem, saveAsCsv } from "../cells/file-problem.ts";
 import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
 import {
@@ -64,7 +64,7 @@ function cellsOf(contents: WorkbookContents, writer: SheetWriter): XmlVisitor {
 }
 
 function cellText(value: string, { type, style, isFormula }: StoredCell, contents: WorkbookContents): string {
-  // Programs that write formulas without computing them store nothing, or 0.
+  // Programs that write formulas without computing them store an empty value or 0 as the result.
   if (isFormula && (value === "" ? type === "n" : Number(value) === 0 && contents.needsCalculation))
     return uncomputedFormula;
   if (value === "") return "";
@@ -74,19 +74,22 @@ function cellText(value: string, { type, style, isFormula }: StoredCell, content
   if (type !== "n") return value;
   const { isDate, isScientific, digits = 0, currency } = contents.formats[style] ?? {};
   if (isDate) return dateCell(serialTime(Number(value), contents.countsFrom1904));
-  // A code such as `12E3` is stored as 12000, and only this format shows it. Longer codes have kept their digits.
+  // A sku such as `12E3` is stored as 12000, and only its scientific format reveals the conversion. Longer numeric
+  // codes have kept their digits.
   if (isScientific && /^\d{1,6}0+$/.test(value)) return scientificCell(value);
   return numberCell(/^\d+$/.test(value) ? value.padStart(digits, "0") : value, currency);
 }
 
 class SheetWriter {
-  /** Only the pages that are written take memory. */
+  /**
+   * The output buffer. It is allocated at its maximum size, but only the memory pages that are written become resident.
+   */
   readonly #buffer = Buffer.alloc(workbookLimits.textBytes);
   #length = 0;
   #earlierCells = 0;
   #sheet = { start: 0, row: 1, column: 0, width: 0 };
 
-  /** Rows and columns count from 1. */
+  /** Appends one cell to the sheet's CSV text. `row` and `column` count from 1. */
   write(row: number, column: number, text: string): void {
     if (text === "") return;
     const sheet = this.#sheet;
@@ -94,7 +97,7 @@ class SheetWriter {
     sheet.width = Math.max(sheet.width, column);
     if (!(this.#earlierCells + row * sheet.width <= cells && column <= columns))
       throw new WorkbookRefusal(
-        `The workbook's sheets span more than ${cells} cells or ${columns} columns. Delete what is far from the table.`,
+        `The workbook's sheets span more than ${cells} cells or ${columns} columns. Delete any stray cells far below or to the right of the table.`,
       );
     if (row > sheet.row) sheet.column = 0;
     if (row < sheet.row || column <= sheet.column)

@@ -1,4 +1,4 @@
-/** The thread that reads one workbook. */
+/** The entry point of the worker thread that converts one workbook to CSV. */
 import { parentPort, workerData } from "node:worker_threads";
 import type { ThreadData } from "../../../lib/threads/start-thread.ts";
 import { lowerThreadPriority } from "../../../lib/threads/thread-priority.ts";

@@ -1,9 +1,9 @@
-/** Writes small workbooks. */
+/** Builds small .xlsx workbooks for tests. */
 import { zipSync } from "fflate";
 
 const relations = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
 
-/** A string is a text cell. A pair gives a cell's XML attributes and its value. */
+/** A test cell: a string for a text cell, or a pair of the cell's XML attributes and its value. */
 type Cell = string | readonly [attributes: string, value: string];
 
 export const number = (stored: string): Cell => ["", stored];
@@ -20,7 +20,10 @@ export function sheetXml(rows: readonly (readonly Cell[])[]): string {
   return `<worksheet><sheetData>${xml.join("")}</sheetData></worksheet>`;
 }
 
-/** Style 1 fills numbers with zeros, style 2 shows them as dates, style 3 as yen, and style 4 with an exponent. */
+/**
+ * Builds an .xlsx file from the XML of its sheets. Cell style 1 pads numbers with zeros, style 2 shows them as dates,
+ * style 3 as yen, and style 4 with an exponent.
+ */
 export function workbook(sheets: Readonly<Record<string, string>>, settings = "", strings = ""): Uint8Array {
   const each = (xml: (name: string, n: number) => string): string =>
     Object.keys(sheets)

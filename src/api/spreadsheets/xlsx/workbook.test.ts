@@ -8,7 +8,7 @@ import { number, sheetXml, workbook } from "./workbook.test-support.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import { readSheetTexts } from "./workbook-sheets.ts";
 
-test("a workbook's codes stay text, its numbers keep 15 significant digits, and errors give row numbers", async () => {
+test("reading a workbook keeps the digits of skus, removes floating-point noise from numbers, and reports errors by row", async () => {
   const items = sheetXml([
     ["name", "sku", "price", "quantity"],
     ["Two\nlines, &quot;ä&quot;", "00423", number("17.989999999999998"), number("2.9999999999999996")],
@@ -34,7 +34,7 @@ test("a workbook's codes stay text, its numbers keep 15 significant digits, and 
   assert.deepEqual([read.sheet, read.warnings[0]], ["Items", 'These sheets were not read: "Help".']);
 });
 
-test("if several sheets contain items, the user is asked which to read", async () => {
+test("a workbook with items in several sheets gives an error that asks for --sheet, and the named sheet is then read", async () => {
   const sheet = (name: string): string =>
     sheetXml([
       ["name", "price"],
@@ -75,12 +75,12 @@ async function textOf(sheet: string): Promise<string> {
   return "problem" in sheets ? sheets.problem : new TextDecoder().decode(sheets[0]?.bytes);
 }
 
-test("a code converted to scientific notation keeps its exponent, so that an import can recognise it", async () => {
+test("a workbook cell in scientific format keeps its exponent, so that an import can recognise a corrupted sku", async () => {
   const text = await textOf(sheetXml([[['s="4"', "12000"], ['s="4"', "4006381333930"], number("12000")]]));
   assert.match(text, /^1\.2E\+4.,4006381333930,12000\n$/);
 });
 
-test("a formula without a saved value is an error, but one whose value is an empty text is not", async () => {
+test("a formula without a saved value becomes #FORMULA!, but a formula whose value is an empty string becomes an empty cell", async () => {
   const cells = [
     '<c r="A1"><f>2+3</f><v>5</v></c><c r="B1"><f>2+3</f><v></v></c><c r="C1" t="str"><f>""</f><v/></c>',
     '<c r="D1" t="n"><f t="shared" si="0"/></c>',
@@ -89,7 +89,7 @@ test("a formula without a saved value is an error, but one whose value is an emp
   assert.equal(await textOf(sheet), "5,#FORMULA!,,#FORMULA!\n");
 });
 
-test("a formula stored as 0 is refused if the workbook needs recalculation, but only in imported cells", async () => {
+test("in a workbook that needs recalculation, a formula stored as 0 is refused, but only in a column that is imported", async () => {
   const rows = [
     ["name", "price", "margin"],
     ["A", number("0")],
@@ -101,7 +101,7 @@ test("a formula stored as 0 is refused if the workbook needs recalculation, but 
   assert.equal(await textOf(Items), "name,price,margin\nA,0\nB,2,0\n");
 });
 
-test("a price that is formatted in another currency is refused", async () => {
+test("a price cell whose format shows another currency than the market's is refused", async () => {
   const file = workbook({
     Items: sheetXml([
       ["name", "price"],
@@ -117,7 +117,7 @@ test("a price that is formatted in another currency is refused", async () => {
   assert.deepEqual(cellFormat(164, "[$-407]d/\\ mmm\\ yy;@"), { isDate: true });
 });
 
-test("date cells are read as UTC in the 1900 and 1904 date systems, and the last day is included", async () => {
+test('date cells are read as UTC in both Excel date systems, and "available until" includes the whole last day', async () => {
   for (const [day, settings] of [
     [46_447, ""],
     [44_985, '<workbookPr date1904="1"/>'],
@@ -138,7 +138,7 @@ test("date cells are read as UTC in the 1900 and 1904 date systems, and the last
   }
 });
 
-test("shared strings are joined from their runs, and count towards the size limit at each use", async (t) => {
+test("a workbook's shared string is assembled from its rich-text parts, and counts towards the size limit each time it is used", async (t) => {
   const limits: { textBytes: number } = workbookLimits;
   t.mock.property(limits, "textBytes", 100);
   const strings =
@@ -151,7 +151,7 @@ test("shared strings are joined from their runs, and count towards the size limi
   assert.match(JSON.stringify(await read(11)), /MiB of text/);
 });
 
-test("a sheet that is larger than the reader's heap is read", async (t) => {
+test("a sheet whose XML is larger than the reading thread's heap limit can still be read", async (t) => {
   const limits: { heapMiB: number } = workbookLimits;
   t.mock.property(limits, "heapMiB", 24);
   const Items = sheetXml([["name"], ["A"]]).replace(
@@ -161,7 +161,7 @@ test("a sheet that is larger than the reader's heap is read", async (t) => {
   assert.deepEqual((await readFile(workbook({ Items }))).rows, ["A"]);
 });
 
-test("a blank value and an uncomputed 0.0 are not read as zero, and a sheet's name keeps its emoji", async () => {
+test("a blank cell and an uncomputed formula stored as 0.0 are not read as the number zero", async () => {
   const sheet = sheetXml([[number(" "), ['t="s"', "\n"], number("0.0")]]).replace("<v>0", "<f>X1</f>$&");
   const file = workbook({ "&#127861;": sheet }, '<calcPr fullCalcOnLoad="1"/>');
   assert.deepEqual(await readSheetTexts(file), [{ name: "🍵", bytes: Buffer.from(",,#FORMULA!\n") }]);

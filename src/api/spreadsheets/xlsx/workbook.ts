@@ -1,11 +1,11 @@
-/** Reads each workbook (`.xlsx`) in a thread that ends afterwards. Only that thread loads the libraries. */
+/** Reads each workbook (`.xlsx`) in its own short-lived thread. Only that thread loads the zip and XML libraries. */
 import { moduleUrl } from "../../../lib/module-url.ts";
 import { startThread } from "../../../lib/threads/start-thread.ts";
 import { type FileProblem, saveAsCsv } from "../cells/file-problem.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import type { SheetText } from "./workbook-sheets.ts";
 
-/** Workbooks are zip archives. */
+/** Whether the file is a zip archive, as every .xlsx workbook is. */
 export const isWorkbook = (bytes: Uint8Array): boolean =>
   String.fromCharCode(...bytes.subarray(0, 4)) === "PK\u0003\u0004";
 
