@@ -1,6 +1,7 @@
 /**
- * Counts the requests of three replicas to a shared archive in 30 days, at four orders a second. On a virtual clock, it
- * runs the shippers for ten minutes, and maintenance for a day on an archive of seven days. Full copies have one part.
+ * Estimates how many storage requests three replicas send to a shared backup archive in 30 days, at four orders a
+ * second. On a virtual clock, the script runs log shipping for ten minutes, and archive maintenance for one day with a
+ * retention of seven days. It assumes that each full copy of the market fits in one stored object.
  */
 import { mock } from "node:test";
 import { dayMs } from "../src/lib/iso-time.ts";
@@ -22,7 +23,7 @@ const month = { PUT: 0, GET: 0, DELETE: 0, LIST: 0, "listed keys": 0 };
 const now = (): number => Date.now();
 const lastIndex = (): number => Math.floor(now() / orderMs);
 
-/** Wraps the archive so that its requests are counted in `month`, scaled from a run of `runMs` to a month. */
+/** Wraps the archive's object store to count its requests in `month`, extrapolated from a run of `runMs` to 30 days. */
 function withRequestCounting(objects: MarketObjects, runMs: number): MarketObjects {
   const count = (name: keyof typeof month): MarketObjects => {
     month[name] += (30 * dayMs) / runMs;
@@ -74,8 +75,8 @@ async function ship(runMs: number): Promise<void> {
 }
 
 /**
- * A fake archive whose segments are computed from the clock. Reading one reports it as pruned, which costs the same
- * request and needs no decoding.
+ * Creates a fake archive whose list of log segments is computed from the clock. Reading a segment fails as if it had
+ * been pruned: that counts as one request, like a real read, but needs no decoding.
  */
 function growingArchive(): MarketObjects {
   const others = new MemoryObjects();

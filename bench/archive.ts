@@ -1,6 +1,6 @@
 /**
- * What an archive in a directory costs: the processor time of an order with and without one, measured in turn, and the
- * time to restore a large market into three replicas.
+ * Benchmarks a backup archive in a local directory. It compares the processor time per order with and without an
+ * archive, in alternating rounds, and measures how long restoring a large market into three replicas takes.
  *
  *     npm run bench:archive [-- --orders 5000000 --rounds 5]
  */
@@ -53,7 +53,7 @@ async function compare(
   const rounds: (readonly [number, number])[] = [];
   for (let i = 0; i <= Number(values.rounds); i++)
     rounds.push([await costOf(plain, work), await costOf(archived, work)]);
-  // The first round warms up.
+  // The first round is a warm-up, so its result is dropped.
   const of = (value: (without: number, kept: number) => number): number[] =>
     rounds.slice(1).map(([a, b]) => value(a, b));
   const [without, kept] = [

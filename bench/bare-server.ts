@@ -1,6 +1,7 @@
 /**
- * The baseline of the benchmarks: `node:http` alone, one process, no disk. `POST` parses a JSON body, changes a Map
- * and answers with JSON. `GET` returns a prepared reply: one item, or what the parent process sent.
+ * The benchmarks' baseline: a plain `node:http` server in one process, without disk writes. `POST` parses a JSON body,
+ * changes a Map and answers with JSON. `GET` returns a fixed reply: one item by default, or the reply that the parent
+ * process has configured.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { StartedMessage } from "./servers.ts";

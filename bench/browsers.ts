@@ -1,11 +1,12 @@
 /**
- * A program that plays a crowd of browsers on loopback. Each sends one preflight, obeys `retryIn`, and
- * keeps its connection until the market closes it. Every TLS handshake is a full one.
+ * A load generator that simulates a crowd of browsers waiting in a sale's queue, over loopback. Each browser sends one
+ * CORS preflight, polls again after the `retryIn` of each reply, and keeps its connection until the market closes it.
+ * TLS sessions are never resumed.
  *
- * First the crowd gathers, and the program says when that is done. Its second message is the result of the time after
- * that. Buyers return on time throughout, however many requests are unanswered. Most pauses outlast the measurement, so
- * new browsers join during it until there are as many polls as the crowd needs in the long run. Joining costs the
- * market more than a poll.
+ * The program first ramps the crowd up, and tells its parent process when that is done. It then measures, and sends the
+ * result as a second message. Buyers poll on schedule, however many requests are unanswered. Most polling intervals are
+ * longer than the measurement, so new browsers join during it until the poll rate equals the crowd's long-run rate. A
+ * join costs the market more than a poll.
  */
 import { connect, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -15,9 +16,9 @@ import { pollRequest, preflight } from "./page-requests.ts";
 
 export interface CrowdOptions {
   readonly port: number;
-  /** The secret of the key that signs tokens. */
+  /** The secret of the API key that signs the buyers' tokens. */
   readonly secret: string;
-  /** The market's certificate, if it speaks TLS. */
+  /** The market's TLS certificate, or undefined for plain HTTP. */
   readonly ca: string | undefined;
   readonly seconds: number;
 }
@@ -26,17 +27,25 @@ export interface CrowdResult {
   /** The number of buyers who got every answer in time. */
   readonly buyers: number;
   readonly polls: number;
-  /** The polls a second that the final crowd sends if nobody joins. It follows from the last `retryIn` of each buyer. */
+  /**
+   * The polls per second that the final crowd would send if nobody else joined, computed from each buyer's last
+   * `retryIn`.
+   */
   readonly demand: number;
   /** The number of connections that were opened. */
   readonly connections: number;
-  /** Buyers who got an error, or an answer so late that a front-end may count them as gone. */
+  /**
+   * The number of buyers who got an error, or an answer so late that a front-end may assume that they left the queue.
+   */
   readonly errors: number;
 }
 
-/** The crowd grows until it has this many buyers, or until this multiple of the measurement's duration has passed. */
+/** The ramp-up ends when the crowd has `buyers` buyers, or after `times` times the duration of the measurement. */
 const rampUpLimits = { buyers: 200_000, times: 2.5 } as const;
-/** Buyers who join together return together, so the crowd's growth per second is limited to the greater of these two values. */
+/**
+ * Each second, the crowd grows by at most `buyers` buyers or `share` of its size, whichever is greater. Faster growth
+ * would cause bursts, because buyers who join together also poll together.
+ */
 const growthLimits = { buyers: 600, share: 0.05 } as const;
 const inFlightMax = 2_000;
 /** No buyer joins while this many requests are unanswered. */
@@ -48,7 +57,7 @@ interface Buyer {
   readonly token: string;
   readonly number: number;
   ticket: string | undefined;
-  /** This buyer's part of `CrowdResult.demand`. */
+  /** This buyer's polls per second, which `CrowdResult.demand` sums up. */
   demand: number;
   socket: Socket | undefined;
   dueMs: number;
@@ -66,13 +75,13 @@ let [nextTick, inFlight] = [0, 0];
 function open(buyer: Buyer): Socket {
   counts.connections++;
   let isUsed = false;
-  // On loopback, a short reply arrives in one piece.
+  // On loopback, a short reply arrives in one read, so no reassembly is needed.
   const callback = (bytes: number): boolean => {
     isUsed = true;
     handleReply(buyer, buffer.toString("latin1", 0, bytes));
     return true;
   };
-  // Each buyer has a loopback address of their own. One address would run out of ports.
+  // Each buyer connects from a different loopback address, because a single address would run out of ports.
   const localAddress = `127.${1 + (buyer.number >> 16)}.${(buyer.number >> 8) & 255}.${buyer.number & 255}`;
   const options = { host: "127.0.0.1", port, localAddress, onread: { buffer, callback } };
   const socket = secureContext
@@ -133,10 +142,12 @@ function visit(buyer: Buyer): void {
   buyer.hasSentPreflight = true;
 }
 
-/** The idle connections of the shop's server. */
+/** Idle connections from the simulated shop server to the market. */
 const shopSockets: Socket[] = [];
 
-/** The shop's server gets the buyer's first ticket, which takes a fraction of a browser's time. */
+/**
+ * Adds a buyer to the queue with a request from the shop's server, which is much faster than joining from a browser.
+ */
 function joinThroughShop(buyer: Buyer): void {
   const socket = shopSockets.shift() ?? connect(port, "127.0.0.1").on("error", () => undefined);
   inFlight++;
@@ -162,7 +173,9 @@ function newBuyer(): Buyer {
   };
 }
 
-/** Sends the polls that are due. About every millisecond, it yields the seconds since the previous yield. */
+/**
+ * Sends each buyer's polls when they are due. About every millisecond, it yields the seconds since the previous yield.
+ */
 async function* play(durationSeconds: number): AsyncGenerator<number> {
   let nowMs = performance.now();
   for (const endMs = nowMs + 1_000 * durationSeconds; nowMs < endMs; await sleep(1)) {

@@ -1,10 +1,11 @@
 /**
- * The cost of customer names and references in a market with a long history: orders without either, orders of
- * returning customers, and orders with references, each on a market of its own.
+ * Measures what storing customer names and references costs in a market with a long order history. It compares three
+ * separate markets: one with plain orders, one with orders of returning customers, and one with orders that have
+ * references.
  *
  *     npm run bench:customers [-- --orders 5000000 --seconds 20 --skip-references]
  *
- * Machines differ and are noisy: the markets are measured in turn, and compared within each round.
+ * To cancel out the machine's noise, the markets are measured in turn, and compared within each round.
  */
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
@@ -25,7 +26,7 @@ const { values } = parseArgs({
 const initialOrders = Number(values.orders);
 const seconds = Number(values.seconds);
 const customers = 10_000;
-/** This is small enough that a batch is submitted in one part, with or without names. */
+/** Small enough that a front-end submits a batch without splitting it, with or without customer names. */
 const ordersPerBatch = 500;
 const fillSeconds = 5;
 const rounds = 5;
@@ -47,10 +48,13 @@ async function bytesWritten(market: Market): Promise<number> {
   return bytes;
 }
 
-/** Number of different batches, sent in turn. */
+/** The number of different request bodies that the load generator cycles through. */
 const bodiesMax = 200;
 
-/** `fields` is a Lua expression for an order's extra JSON fields. In it, `n` is the order's running number. */
+/**
+ * Builds a `wrk` script that posts batches of orders. `fields` is a Lua expression for each order's extra JSON fields,
+ * and may use `n`, the order's running number.
+ */
 function namedBatches(orders: number, fields: string): string {
   return cyclingScript(`
   for batch = 1, ${bodiesMax} do
@@ -76,7 +80,7 @@ function loadOf({ url }: Market, fields: string, forSeconds: number): Load {
 async function costOf(market: Market, fields: string): Promise<Cost> {
   const [ordersBefore, bytesBefore] = [await ordersOf(market), await bytesWritten(market)];
   const { errors } = await measure(loadOf(market, fields, roundSeconds));
-  // Rows that are written afterwards count for this market, and do not disturb the next one.
+  // Wait for the replicas' background writes, so that they count for this market and do not slow down the next one.
   const storing = await waitUntilStored(market);
   const placed = (await ordersOf(market)) - ordersBefore;
   if (errors > 0) console.error(`${errors} batches were refused or lost`);

@@ -1,4 +1,7 @@
-/** Formats the main ("headline") benchmark results as one table. Each row compares one system with one peer. */
+/**
+ * Formats the main ("headline") benchmark results as one table. Each row compares a configuration of Bazaar with a
+ * peer: a baseline system such as SQLite or PostgreSQL.
+ */
 import type { Result, Sample } from "./measurement.ts";
 import { formatSignificant, median } from "./numbers.ts";
 import {
@@ -14,10 +17,12 @@ import {
 } from "./report.ts";
 
 export interface HeadlineRow {
-  /** The name that `--only` selects. */
+  /** The name by which the `--only` flag selects this row. */
   readonly name: string;
   readonly title: string;
-  /** The name of a workload that only one group has. The row's system and peer must be in that group. */
+  /**
+   * The workload's name. Exactly one benchmark group must define it, and that group must contain `system` and `peer`.
+   */
   readonly work: string;
   readonly system: string;
   readonly peer?: string;
@@ -26,7 +31,7 @@ export interface HeadlineRow {
   readonly shows: keyof typeof quantities;
 }
 
-/** A row that was measured. Without a peer it has no ratios. */
+/** A row of the headline table with its measured results. `ratios` is empty if the row has no peer to compare with. */
 export interface Comparison {
   readonly row: HeadlineRow;
   readonly own: Result;
@@ -48,7 +53,7 @@ const quantities = {
   },
 } as const;
 
-/** The measurements that a row needs: first the system's, then the peer's. */
+/** Lists the pairs of workload and system that must be measured for a table row: first Bazaar's, then the peer's. */
 export const measurementsFor = ({
   work,
   system,

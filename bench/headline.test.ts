@@ -8,7 +8,10 @@ import type { Result } from "./measurement.ts";
 import { writePages } from "./pages.ts";
 import { ratioPlot } from "./ratio-plot.ts";
 
-/** Builds a result with rounds of two seconds, in which an operation takes 100 µs of processor time. */
+/**
+ * Builds a fake benchmark result in which each round lasts two seconds, and each operation takes 100 µs of processor
+ * time.
+ */
 const result = (system: string, p50Ms: number, ...operationsOfRounds: readonly number[]): Result => {
   const parts = [{ part: "node", userUs: 60, systemUs: 40, memoryMiB: 2_560 }];
   const samples = operationsOfRounds.map((operations, round) => {
@@ -30,7 +33,7 @@ const rows = [
 const comparisons = compare(rows, results);
 const table = headlineTable(comparisons, { date: "2026-12-23", commit: "abc", rounds: 3, seconds: 2 });
 
-test("a headline row shows both results and their median ratio, and is omitted if its peer was not measured", () => {
+test("a row of the results table shows both systems' results and their median ratio, and is omitted if the baseline was not measured", () => {
   assert.deepEqual(table.rows, [
     ["rate", "600/s", "theirs", "200/s", "4.00 (2.00–6.00)", "40.0 / 10.0", "90.0 / 90.0"],
     ["latency", "40.0 ms", "theirs", "10.0 ms", "4.00 of the time", "40.0 / 10.0", "90.0 / 90.0"],
@@ -39,7 +42,7 @@ test("a headline row shows both results and their median ratio, and is omitted i
   ]);
 });
 
-test("the plot shows a higher rate as faster, and a longer duration as proportionally slower", () => {
+test('the ratio plot draws four times the throughput as a "faster" bar, and four times the latency as an equally long "slower" bar', () => {
   const plot = ratioPlot(comparisons);
   assert.match(plot, /<desc>rate \/ theirs: 4.00; latency \/ theirs: 0.250</);
   const bars = plot.matchAll(/class="(faster|slower)" x="(\d+)" y="\d+" width="(\d+)"/g);
@@ -52,7 +55,7 @@ test("the plot shows a higher rate as faster, and a longer duration as proportio
   assert.deepEqual([slower.x + slower.width, slower.width], [faster.x, faster.width]);
 });
 
-test("the headline table is written into the page, and its plot into a file beside it", (t) => {
+test("the results table is written into a Markdown page, and its plot into a separate SVG file", (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-bench-test-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const read = (name: string): string => readFileSync(join(directory, name), "utf8");

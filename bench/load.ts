@@ -1,6 +1,6 @@
 /**
- * Closed-loop load: runs `wrk` and parses its results. It needs so little processor time that both cores are left to
- * the servers.
+ * Generates closed-loop load by running `wrk`, and parses its results. `wrk` needs so little processor time that both
+ * cores are left to the servers.
  */
 import { execFile } from "node:child_process";
 import { writeFile } from "node:fs/promises";
@@ -15,7 +15,9 @@ export interface Load {
   readonly url: string;
   readonly connections: number;
   readonly seconds: number;
-  /** Lua for `wrk`: sets `request`, and may count in the global `operations`. */
+  /**
+   * A Lua script for `wrk`. It must define `request`, and may count completed operations in the global `operations`.
+   */
   readonly script: string;
 }
 
@@ -25,7 +27,7 @@ export interface LoadResult {
   readonly operationsPerSecond: number | null;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** Answers that were not 2xx, and lost connections. */
+  /** The number of non-2xx answers and lost connections. */
   readonly errors: number;
 }
 
@@ -68,7 +70,7 @@ done = function(summary, latency, requests)
     errors.connect + errors.read + errors.write + errors.status + errors.timeout))
 end`;
 
-/** `init` runs when wrk knows the host, without which a request has no Host header. */
+/** Lua helpers shared by the scripts. Call `add` only from `init`: before that, wrk does not know the Host header. */
 const preamble = `
 local requests, n = {}, 0
 local function add(method, path, body)

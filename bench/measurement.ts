@@ -1,22 +1,25 @@
-/** What a benchmark measures. */
+/** The data types of benchmark results. */
 
 export interface Measurement {
-  /** Orders, reads or other operations that succeeded. */
+  /** The number of orders, reads or other operations that succeeded. */
   readonly operations: number;
   readonly seconds: number;
-  /** The median latency of a request, which may have many operations. */
+  /** The median latency per request. One request, such as a batch, may contain many operations. */
   readonly p50Ms?: number;
   readonly p99Ms?: number;
-  /** Requests that were refused or not answered. */
+  /** The number of requests that were refused or not answered. */
   readonly errors: number;
-  /** How many buyers waited in the end, the polls a second that they need, and how many connections they opened during `seconds`. */
+  /**
+   * For waiting-room workloads: the final number of waiting buyers, their long-run polls per second, and the
+   * connections that they opened during the measurement.
+   */
   readonly crowd?: { readonly buyers: number; readonly demand: number; readonly connections: number };
 }
 
 /** The resource use of all processes with one role. */
 export interface RoleUsage {
   readonly part: string;
-  /** Microseconds of processor time for each operation. */
+  /** User-mode processor time per operation, in microseconds. */
   readonly userUs: number;
   readonly systemUs: number;
   readonly memoryMiB: number;
@@ -25,9 +28,12 @@ export interface RoleUsage {
 export interface Sample extends Measurement {
   readonly round: number;
   readonly parts: readonly RoleUsage[];
-  /** What the load generator used, in microseconds of processor time for each operation. */
+  /** The load generator's own processor time per operation, in microseconds. */
   readonly clientUs: number;
-  /** The share of the machine's processors that other programs, or other machines on the host, used. */
+  /**
+   * The share of processor time that unrelated programs, or other virtual machines on the same host, used in this
+   * round.
+   */
   readonly othersShare: number;
 }
 

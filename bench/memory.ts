@@ -1,11 +1,11 @@
-/** The most memory that a market takes while clients send the largest batches: `npm run bench:memory`. */
+/** Measures a market's peak memory while clients send batches of the maximum size: `npm run bench:memory`. */
 import { randomUUID } from "node:crypto";
 import { call } from "../lab/harness/http.ts";
 import { Market } from "../lab/harness/market.ts";
 import { present } from "../src/lib/assert.ts";
 import { memoryMiB, processorTime, processTree } from "./processes.ts";
 
-/** A batch that runs out of time is repeated with its key. */
+/** A batch that times out is sent again with the same idempotency key, up to this many attempts in total. */
 const attemptsMax = 6;
 const parts = Array.from({ length: 20 }, (_, i) => ({ name: `Part ${i}`, price: 1, quantity: 1e9 }));
 const items = [...parts, { name: "Box", price: 1, uses: parts.map(({ name }) => ({ name })) }];

@@ -1,12 +1,12 @@
-/** Statistics of a few measurements, and numbers as text. */
+/** Statistics (median, percentiles) and number formatting for benchmark results. */
 
-/** The value below which a share `p` of the numbers lies (nearest rank). `NaN` without numbers. */
+/** Returns the nearest-rank percentile of the numbers, for `p` between 0 and 1. Returns `NaN` for an empty list. */
 export function percentile(numbers: readonly number[], p: number): number {
   const sorted = numbers.toSorted((a, b) => a - b);
   return sorted[Math.max(0, Math.ceil(p * sorted.length) - 1)] ?? Number.NaN;
 }
 
-/** The middle number, or the mean of the two in the middle. `NaN` without numbers. */
+/** Returns the middle number, or the mean of the two in the middle. Returns `NaN` for an empty list. */
 export function median(numbers: readonly number[]): number {
   const sorted = numbers.toSorted((a, b) => a - b);
   const upper = sorted[sorted.length >> 1] ?? Number.NaN;
@@ -14,7 +14,7 @@ export function median(numbers: readonly number[]): number {
   return (lower + upper) / 2;
 }
 
-/** An integer with thousands separators. */
+/** Rounds to an integer, and formats it with thousands separators. */
 export const formatInteger = (n: number): string => Math.round(n).toLocaleString("en-US");
 
 /** Formats a number with three significant digits and without an exponent: 0.123, 1.23, 12.3, 123, 12,300. */

@@ -1,4 +1,6 @@
-/** What a shop's page sends to a sale's queue from another origin, with as many header fields as a browser adds. */
+/**
+ * The raw HTTP requests that a shop's page sends cross-origin to a sale's queue, with the headers of a real browser.
+ */
 import { shopOrigin } from "./workload.ts";
 
 export const queuePath = "/sales/drop/queue";

@@ -1,4 +1,4 @@
-/** The processor time that each part of a system used between two readings. */
+/** Computes the processor time that each role of a system (leader, followers, and so on) used between two readings. */
 import { type ProcessorTime, processorTime } from "./processes.ts";
 
 /** The processor time of a process since it started, and its current role. */
@@ -12,9 +12,9 @@ export function readTimes(parts: ReadonlyMap<string, readonly number[]>): readon
 }
 
 /**
- * Sums processor time by role. A process counts under its last role, because a follower may have become the leader.
- * Linux adds an exited process's time to its parent's, so the split is only right if both have the same role, as in
- * PostgreSQL. The total is always right.
+ * Sums the processor time between two readings by role. A process counts under its latest role, because a follower may
+ * have become the leader. Linux adds an exited process's time to its parent's, so the split by role is only right if
+ * parent and child have the same role, as in PostgreSQL. The total is always right.
  */
 export function timeByPart(
   before: readonly ProcessReading[],

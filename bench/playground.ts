@@ -1,6 +1,9 @@
 /**
- * playground.ts [--minutes 10]: opens the playground in Chromium without a network. It measures the time to the first order,
- * and then, with five buyers, the pace of simulated time and the memory of the page and its worker.
+ * Benchmarks the playground, which runs a simulated market in a browser tab. It opens the page in offline Chromium, and
+ * measures the time until the first order is confirmed. Then it lets five buyers shop, and measures the speed of
+ * simulated time and the memory of the page and its worker.
+ *
+ *     node bench/playground.ts [--minutes 10]
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,7 +21,10 @@ interface HeapUsage {
   readonly backingStorageSize: number;
 }
 
-/** Playwright opens no DevTools session for a worker, so the browser's session relays the commands. */
+/**
+ * Sends a DevTools command to a page or worker through the browser's own session, because Playwright opens no DevTools
+ * session for a worker.
+ */
 async function relay<Result>(devtools: CDPSession, sessionId: string, method: string): Promise<Result> {
   const { promise, resolve, reject } = Promise.withResolvers<Result>();
   const receive = ({ message }: { readonly message: string }): void => {
@@ -34,7 +40,7 @@ async function relay<Result>(devtools: CDPSession, sessionId: string, method: st
   return await promise.finally(() => devtools.off("Target.receivedMessageFromTarget", receive));
 }
 
-/** The heap and array buffers of the page and of its worker, after a garbage collection. */
+/** Collects garbage, then returns the memory (heap and array buffers) of the page and of its worker as text. */
 async function memoryText(devtools: CDPSession): Promise<string> {
   const { targetInfos } = await devtools.send("Target.getTargets");
   const parts: string[] = [];

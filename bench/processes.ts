@@ -10,7 +10,9 @@ export interface ProcessorTime {
 /** proc(5) counts in clock ticks of 10 ms. */
 const ticksPerSecond = 100;
 
-/** The fields of /proc/PID/stat from the third on, or `undefined` if the process has ended. */
+/**
+ * Reads /proc/PID/stat, and returns its fields starting with the third. Returns `undefined` if the process has exited.
+ */
 function statOf(pid: number): readonly string[] | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
@@ -20,7 +22,7 @@ function statOf(pid: number): readonly string[] | undefined {
   }
 }
 
-/** The process and all its descendants. */
+/** Returns the pids of the root process and all its descendants. */
 export function processTree(root: number): readonly number[] {
   const children = new Map<number, number[]>();
   for (const name of readdirSync("/proc")) {
@@ -35,7 +37,7 @@ export function processTree(root: number): readonly number[] {
   return tree;
 }
 
-/** The processor time of these processes so far, and of their children that have ended. */
+/** Returns the total processor time used so far by these processes and by their exited children. */
 export function processorTime(pids: readonly number[]): ProcessorTime {
   let [user, system] = [0, 0];
   for (const pid of pids) {
@@ -46,7 +48,7 @@ export function processorTime(pids: readonly number[]): ProcessorTime {
   return { userSeconds: user / ticksPerSecond, systemSeconds: system / ticksPerSecond };
 }
 
-/** Memory that these processes take together. Pages that several processes share count once. */
+/** Returns the total memory of these processes. Pages that several processes share count once. */
 export function memoryMiB(pids: readonly number[]): number {
   let kibibytes = 0;
   for (const pid of pids) {
@@ -60,7 +62,9 @@ export function memoryMiB(pids: readonly number[]): number {
   return kibibytes / 1_024;
 }
 
-/** The time of all processors of this machine since it started, with the time that the host gave to others. */
+/**
+ * Returns the busy and total time of all processors since boot. Time stolen by other virtual machines counts as busy.
+ */
 export function machineTime(): { readonly busySeconds: number; readonly totalSeconds: number } {
   const line = readFileSync("/proc/stat", "latin1").split("\n", 1)[0] ?? "";
   // The columns are user, nice, system, idle, iowait, irq, softirq and steal.

@@ -1,4 +1,4 @@
-/** Programs of the benchmark that run in a process of their own and exchange messages with this one. */
+/** Runs a benchmark script as a child process, and receives its IPC messages. */
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
@@ -6,13 +6,13 @@ import { hasExited } from "../lab/harness/processes.ts";
 
 export interface Program {
   readonly pid: number;
-  /** The next message from the program. Rejects if it exits instead, with the error that it printed. */
+  /** Resolves to the child's next message. If the child exits first, rejects with the error that it printed. */
   reply(): Promise<unknown>;
-  /** Disconnect, and resolve when the program has exited. */
+  /** Disconnects from the child process, and resolves when it has exited. */
   close(): Promise<void>;
 }
 
-/** `file` is relative to this folder. */
+/** Forks a script with the arguments `words`. The path `file` is relative to the bench folder. */
 export function startProgram(file: string, words: readonly string[] = []): Program {
   const path = fileURLToPath(new URL(file, import.meta.url));
   const child = fork(path, words, { stdio: ["ignore", "ignore", "pipe", "ipc"] });

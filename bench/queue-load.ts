@@ -1,4 +1,4 @@
-/** A sale of 300 units, and the loads of its waiting buyers. */
+/** Waiting-room workloads: starts a market with a sale of 300 units, and generates the polls of its waiting buyers. */
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -22,12 +22,16 @@ import { shopOrigin } from "./workload.ts";
 import { scriptedLoop, type Workload } from "./works.ts";
 
 const tokenLifetimeMs = 3_600_000;
-/** This exceeds the size of a front-end's token cache, so each poll's token is verified, as in a large crowd. */
+/**
+ * More buyers than a front-end's token cache holds, so that every poll's token must be verified, as in a large crowd.
+ */
 const pollingBuyers = 110_000;
 const checkoutEveryMs = 50;
 const warmUpCheckouts = 100;
 
-/** Resolves to the reply's `data`. The connection is kept for later calls unless `isNew`. */
+/**
+ * Posts a JSON body, and resolves to the reply's `data`. It uses a keep-alive connection, or a fresh one if `isNew`.
+ */
 async function post(
   { url, ca }: Server,
   path: string,
@@ -54,7 +58,10 @@ async function post(
   return JSON.parse(answer).data;
 }
 
-/** Starts a new market with a sale for each round. The kind `tls` is the kind `shop` plus a P-256 certificate. */
+/**
+ * Defines a benchmark system that starts a fresh market with a sale in each round. An `open` market needs no API keys,
+ * a `shop` market requires them, and a `tls` market also serves HTTPS with a P-256 certificate.
+ */
 export function bazaarWithSale(
   name: string,
   kind: "open" | "shop" | "tls",
@@ -92,7 +99,10 @@ export function bazaarWithSale(
   return { name, start };
 }
 
-/** Buyers poll in turn over 64 connections, with tokens if the market needs them. Their tickets are signed here, to save time. */
+/**
+ * Measures how fast a market answers queue polls. Buyers take turns on 64 connections, and send tokens if the market
+ * requires them. To save time, this function signs their queue tickets itself instead of letting each buyer join.
+ */
 export const measurePolls: Workload["measure"] = async (server, seconds) => {
   const { market, secret } = server;
   const keys = new IdempotencyKeys(present(market && readSecret(market.data), "the market's secret"));
@@ -119,8 +129,9 @@ end`;
 };
 
 /**
- * A buyer holds a unit over a new connection, and the shop confirms over a keep-alive connection. Resolves to the times
- * of both. The buyer uses the shop's IP address, which the front-end recognises just as it would an admitted buyer's.
+ * Runs one checkout, and resolves to the latencies of its two requests in milliseconds. A buyer places a hold over a
+ * new connection, then the shop confirms it over a keep-alive connection. The buyer uses the shop's IP address, which
+ * the front-end recognises just as it would an admitted buyer's.
  */
 async function checkOut(server: Server, secret: string): Promise<readonly number[]> {
   const token = buyerToken(secret, randomUUID(), Date.now() + tokenLifetimeMs);
@@ -131,7 +142,10 @@ async function checkOut(server: Server, secret: string): Promise<readonly number
   return [heldMs - beganMs, performance.now() - heldMs];
 }
 
-/** Runs the crowd of browsers.ts. Its polls count as operations, and the latencies are those of concurrent checkouts. */
+/**
+ * Runs the simulated crowd of browsers.ts while checkouts go on. Reports the crowd's polls as the operations, and the
+ * checkout requests' latencies as p50 and p99.
+ */
 export const measureCrowd: Workload["measure"] = async (server, seconds) => {
   const secret = present(server.secret, "a key");
   const options: CrowdOptions = { port: Number(new URL(server.url).port), secret, ca: server.ca, seconds };

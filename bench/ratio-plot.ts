@@ -1,6 +1,7 @@
 /**
- * The headline's ratios as an SVG: bars on a logarithmic axis, which begin at the peer's speed. The picture has its own
- * background, because a page's theme need not be the system's.
+ * Draws Bazaar's speed relative to each baseline as an SVG bar chart. The axis is logarithmic, and each bar starts at
+ * 1, the baseline's speed. The SVG paints its own background, because a page's theme may differ from the operating
+ * system's.
  */
 import type { Comparison } from "./headline-table.ts";
 import { formatSignificant, median } from "./numbers.ts";
@@ -26,7 +27,8 @@ const text = (x: number, y: number, anchor: string, content: string): string =>
 export function ratioPlot(comparisons: readonly Comparison[]): string {
   const bars = comparisons.flatMap(({ row, ratios }) => {
     if (row.shows !== "rate" && row.shows !== "latency") return [];
-    // A longer time is a lower speed. A round without any success has no place on the axis.
+    // Invert latency ratios, so that higher always means faster. Skip rounds without any success: a logarithmic axis
+    // cannot show them.
     const speeds = ratios
       .map((ratio) => (row.shows === "latency" ? 1 / ratio : ratio))
       .filter((speed) => speed > 0 && Number.isFinite(speed));

@@ -44,10 +44,10 @@ const group = {
 };
 const table = groupTable(group, results, facts);
 
-test("a table row shows medians with their range, and ratios computed within each round", () => {
+test("a benchmark table row shows the median and range over all rounds, and the ratio to the first system in the same rounds", () => {
   assert.deepEqual(table.rows, [
     ["few orders", "ours", "1,500/s (1,000–2,000)", "1", "1.00", "2.00 (1.00–3.00)", "18.0 µs", "54.0"],
-    // This system does two and three times as many operations as the first system in the same rounds.
+    // "theirs" is two and three times as fast as "ours" in rounds 1 and 3, so the median ratio is 2.5.
     [
       "",
       "theirs",
@@ -62,11 +62,11 @@ test("a table row shows medians with their range, and ratios computed within eac
   assert.match(table.caption, /2 or 3 rounds.*Other programs used 10 %/);
 });
 
-test("a duration is shown in seconds", () => {
+test("a workload that measures a duration is shown in seconds, not as a rate", () => {
   const works = [{ name: "few", title: "a start", isDuration: true }] as const;
   const [row = []] = groupTable({ ...group, works }, results, facts).rows;
   assert.equal(row[2], "2.00 s");
-  // 18 µs for each of 2,000 to 4,000 operations.
+  // The processor column shows the total: 18 µs for each of 2,000 to 4,000 operations.
   assert.equal(row[6], "0.054 s (0.036–0.072)");
 });
 
@@ -84,7 +84,7 @@ test("a single measurement is shown without a range", () => {
   assert.equal(formatMedianAndRange([3, 5], " s"), "4.00 s (3.00–5.00)");
 });
 
-test("the columns of plain text are aligned", () => {
+test("a plain-text table pads its columns so that they line up", () => {
   const small = {
     title: "T",
     head: ["a", "b"],
@@ -97,7 +97,7 @@ test("the columns of plain text are aligned", () => {
   assert.equal(plainText(small), "T\n\na     b\n────  ─\nlong  1\n      2\n\nC");
 });
 
-test("a page's table is replaced below its heading, and all other text stays", () => {
+test("updating a Markdown page replaces the table under the matching heading, and keeps all other text", () => {
   const before = "# Page\n\n### Before\n\n| x |\n|---|\n| 1 |\n\n### Orders\n\nSlower than a peer.\n\n";
   const after = "\nWhat follows.\n\n## Next\n\n| y |\n|---|\n| 2 |\n";
   const old = markdown({ ...table, rows: [["old"]], caption: "Measured on another day." });
@@ -107,7 +107,7 @@ test("a page's table is replaced below its heading, and all other text stays", (
   assert.equal(withTable(withTable(page, table), table), withTable(page, table));
 });
 
-test("a table is added under a heading that has none, or appended if the page lacks the heading", () => {
+test("a results table is inserted under its heading if that has no table yet, or appended to the page if the heading is missing", () => {
   assert.equal(withTable("## Orders\n", table), withTable("", table));
   assert.equal(withTable("# Page\n", table), `# Page\n\n${markdown(table)}`);
 });

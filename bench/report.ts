@@ -1,4 +1,4 @@
-/** Results as tables: plain ones for a terminal, and Markdown for the documents. */
+/** Formats benchmark results as tables: plain text for the terminal, and Markdown for the docs. */
 import type { Result, Sample } from "./measurement.ts";
 import { formatSignificant, median } from "./numbers.ts";
 
@@ -6,11 +6,11 @@ export interface Table {
   readonly title: string;
   readonly head: readonly string[];
   readonly rows: readonly (readonly string[])[];
-  /** When and how this was measured. */
+  /** The sentence under the table that says when and how the results were measured. */
   readonly caption: string;
 }
 
-/** A group's display names, and the other facts that a report needs besides the results. */
+/** The part of a benchmark group that a report needs: the names and titles of the group and of its workloads. */
 export interface ReportedGroup {
   readonly name: string;
   readonly title: string;
@@ -28,7 +28,7 @@ export interface RunFacts {
   readonly seconds: number;
 }
 
-/** The median, and the range if there are several values. */
+/** Formats values as "median (minimum–maximum)", or only the median if the range is a single value. */
 export function formatMedianAndRange(values: readonly number[], unit = ""): string {
   const middle = `${formatSignificant(median(values))}${unit}`;
   const [low, high] = [formatSignificant(Math.min(...values)), formatSignificant(Math.max(...values))];
@@ -45,8 +45,8 @@ export const memoryOf = ({ parts }: Sample): number =>
   parts.reduce((sum, { memoryMiB }) => sum + memoryMiB, 0);
 
 /**
- * Divides each sample by the first system's sample of the same round, because the machine's speed varies less within a
- * round.
+ * Divides each sample by the baseline sample (from `first`) of the same round. The machine's speed varies less within a
+ * round than between rounds.
  */
 export function ratios(samples: readonly Sample[], first: readonly Sample[], of = rateOf): readonly number[] {
   return samples.flatMap((sample) => {
@@ -85,7 +85,7 @@ function resultCell({ samples }: Result, isDuration: boolean): string {
   return withErrors(result, samples);
 }
 
-/** All results of a group: a row for each system and workload. */
+/** Builds the results table of a benchmark group, with one row for each combination of workload and system. */
 export function groupTable(group: ReportedGroup, results: readonly Result[], facts: RunFacts): Table {
   const own = results.filter((result) => result.group === group.name);
   const rows = group.works.flatMap(({ name, title, isDuration = false }) => {
@@ -114,7 +114,7 @@ export function groupTable(group: ReportedGroup, results: readonly Result[], fac
   return { title: group.title, head, rows, caption: caption(own, facts) };
 }
 
-/** What each kind of process spends on one operation. */
+/** Builds a table of the processor time that each kind of process spends per operation. */
 export function processorTable(title: string, results: readonly Result[], facts: RunFacts): Table {
   const rows = results.flatMap(({ system, samples }) => {
     const parts = samples[0]?.parts.map(({ part }) => part) ?? [];
@@ -158,7 +158,9 @@ const markdownTable = ({ head, rows, caption: text }: Table): string => {
 
 export const markdown = (table: Table): string => `## ${table.title}\n\n${markdownTable(table)}\n`;
 
-/** Where the text below the heading with this title begins and ends, or `undefined` without one. */
+/**
+ * Returns the start and end offsets of the section under the given Markdown heading, or `undefined` if there is none.
+ */
 function sectionOf(page: string, title: string): { readonly from: number; readonly to: number } | undefined {
   const headings = [...page.matchAll(/^#+ (.*)\n?/gm)];
   const index = headings.findIndex(([, text]) => text === title);
@@ -168,8 +170,8 @@ function sectionOf(page: string, title: string): { readonly from: number; readon
 }
 
 /**
- * Replace the table and its caption below the heading with the same title, and keep all other text. A table without a
- * heading is added at the end.
+ * Returns the page with the table and its caption replaced, under the heading that equals the table's title. All other
+ * text is kept. If the page has no such heading, the heading and the table are appended.
  */
 export function withTable(page: string, table: Table): string {
   const section = sectionOf(page, table.title);

@@ -1,11 +1,17 @@
-/** What waiting buyers cost a front-end in memory, and how long their census blocks its event loop: `node bench/room.ts`. */
+/**
+ * Measures a front-end's memory per buyer in a waiting room, and how long counting those buyers (the census) blocks its
+ * event loop: `node bench/room.ts`.
+ */
 import { PresenceTable } from "../src/api/routes/waiting-room/presence-table.ts";
 
 const rounds = 21;
 const table = new PresenceTable(0x9e37_79b9);
 const residentBytes = process.memoryUsage.rss();
 
-/** Returns the processor time in milliseconds, which other programs on the machine hardly change. */
+/**
+ * Runs one census, and returns its processor time in milliseconds. Unlike wall time, this hardly depends on other
+ * programs.
+ */
 function timeCensus(nowMs: number): number {
   const before = process.threadCpuUsage();
   table.takeCensus(nowMs, 0, 0);
@@ -22,7 +28,8 @@ for (const buyers of [200_000, 500_000, 1_000_000]) {
   while (table.size < buyers) {
     const lot = Math.floor(Math.random() * 2 ** 48);
     table.set(lot, { rank: Math.floor(lot / 2 ** 20), dueMs: 0, untilMs: 1 });
-    // Each census builds on the previous one, and a front-end takes a census at least this often.
+    // Each census builds on the previous one, so take one per 10,000 new buyers. A real front-end does so at least as
+    // often.
     if (table.size % 10_000 === 0) timeCensus(0);
   }
   const bytes = Math.round((process.memoryUsage.rss() - residentBytes) / buyers);

@@ -1,4 +1,6 @@
-/** The shortest runs of the benchmark's parts. Their figures mean nothing, so only their form is tested. */
+/**
+ * Smoke tests of the benchmarks. The runs are too short for meaningful figures, so only the output's form is checked.
+ */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -15,7 +17,7 @@ import { startForked } from "./servers.ts";
 import { oneItemOrders } from "./workload.ts";
 import { closedLoop } from "./works.ts";
 
-test("each headline row selects only the workload and the systems that it compares", () => {
+test("passing a table row's name to --only selects just the workload and the systems that this row compares", () => {
   for (const { name, work, system, peer, peerWork = work } of headline) {
     const measured = selectBenchmarks(groups, headline, [name]).flatMap(({ systems, works }) =>
       works
@@ -32,7 +34,9 @@ test("each headline row selects only the workload and the systems that it compar
   }
 });
 
-test("the load generator's requests reach a server", { skip: !hasWrk() }, async () => {
+test("the wrk load generator completes requests against the bare HTTP server without errors", {
+  skip: !hasWrk(),
+}, async () => {
   const server = await startForked("./bare-server.ts");
   try {
     const closed = await closedLoop({ requests: oneItemOrders, connections: 2 })(server, 1);

@@ -1,12 +1,12 @@
 /**
- * Measures Bazaar and what people would use instead, all on this machine and in turn.
+ * Benchmarks Bazaar and its alternatives, one after the other on this machine.
  *
- *     npm run bench                                     the headline: the work that shops send
- *     npm run bench -- --list                           the names for --only
- *     npm run bench -- --only vs-sqlite --rounds 1      a row of the headline, a group, or one kind of work
- *     npm run bench -- --json FILE --markdown docs/measurements.md      keep the results; update the documents
+ *     npm run bench                                     the headline table: typical shop workloads
+ *     npm run bench -- --list                           list the names that --only accepts
+ *     npm run bench -- --only vs-sqlite --rounds 1      run one row of the table, one group, or one workload
+ *     npm run bench -- --json FILE --markdown docs/measurements.md      save the results, and update the docs
  *
- * Machines differ and are noisy: only ratios within one run are meaningful.
+ * Machines differ and are noisy, so only ratios within one run are meaningful.
  */
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -40,7 +40,7 @@ function fail(message: string): never {
   process.exit(2);
 }
 
-/** `wrk` accepts only whole seconds. */
+/** Reads a flag that must be a positive integer. Even `--seconds` must be, because `wrk` accepts no fractions. */
 function positiveIntegerFlag(name: "rounds" | "seconds"): number {
   const number = Number(values[name]);
   if (!Number.isSafeInteger(number) || number < 1) fail(`--${name} must be a positive integer`);
@@ -71,7 +71,7 @@ const installedPackages = installMissing(databaseTools);
 if (installedPackages.length > 0) console.error(`installed ${installedPackages.join(", ")}`);
 await requireWrk().catch((error: Error) => fail(error.message));
 
-/** `unknown` if git is missing, or does not know the directory. */
+/** Returns the checked-out commit, or "unknown" if git is missing or this directory is not a repository. */
 function currentCommit(): string {
   const { status, stdout } = spawnSync("git", ["describe", "--always", "--dirty"], { encoding: "utf8" });
   return status === 0 ? stdout.trim() : "unknown";
@@ -114,7 +114,7 @@ if (values.json !== undefined) {
   writeFileSync(values.json, `${JSON.stringify(report, undefined, 1)}\n`);
 }
 if (values.markdown !== undefined) {
-  // The headline has one caption, so all its rows are from one run.
+  // The table's caption names one date and commit, so the page is updated only if this run measured every row.
   if (comparisons.length === headline.length)
     writePages(values.markdown, { table: summary, plot: ratioPlot(comparisons) });
   else console.error("The page keeps its headline: this run has only some of the rows.");

@@ -9,7 +9,7 @@ import type { Workload } from "./works.ts";
 
 export interface RunOptions {
   readonly rounds: number;
-  /** The duration of most workloads. Some take a multiple of it. */
+  /** The duration of most workloads, in seconds. A workload with `times` runs that many times as long. */
   readonly seconds: number;
   /** Called with each line of progress. */
   readonly log: (line: string) => void;
@@ -17,7 +17,7 @@ export interface RunOptions {
 
 export interface Outcome {
   readonly results: readonly Result[];
-  /** Which systems could not run, and why. */
+  /** One message for each system that could not run, with the reason. */
   readonly failures: readonly string[];
 }
 
@@ -25,7 +25,7 @@ const sumOf = ({ userSeconds, systemSeconds }: ProcessorTime): number => userSec
 
 async function sample(work: Workload, server: Server, seconds: number, round: number): Promise<Sample> {
   const before = work.sinceStart ? [] : readTimes(await server.parts());
-  // Load generators are children of this process that end before `measure` resolves.
+  // This process's time includes the load generators, which are its children and exit before `measure` resolves.
   const clientBefore = sumOf(processorTime([process.pid]));
   const machineBefore = machineTime();
   const measured: Measurement = await work.measure(server, seconds);

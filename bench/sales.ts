@@ -1,11 +1,11 @@
 /**
- * What reports of sales cost, in one thread and without a cluster. Times are processor time.
+ * Measures the processor time of maintaining and querying revenue reports, in one thread and without a cluster.
  *
  *     npm run bench:sales [-- --orders 10000000 --items 100000]
  *
- * First, some orders are applied and stored as a replica does it. Then the rest are inserted with SQL, as if an older
- * program had written them, and summed. Every order names a random item, which is the worst case for the sums. They are
- * spread evenly over two years, and one in fifty is cancelled.
+ * First, some orders are applied and stored with a replica's code. The rest are then inserted with SQL, as if an older
+ * version of Bazaar had written them, and added to the revenue totals. Every order is for a random item, which is the
+ * worst case for those totals. The orders are spread evenly over two years, and one in fifty is cancelled.
  */
 
 import { mkdtempSync, rmSync, statSync } from "node:fs";
@@ -32,7 +32,7 @@ const { values } = parseArgs({
   options: { orders: { type: "string", default: "10000000" }, items: { type: "string", default: "100000" } },
 });
 const [orders, items] = [Number(values.orders), Number(values.items)];
-/** The applied orders come in groups. A replica under load writes groups of this size. */
+/** Orders are applied and stored in batches of 10,000, the size that a replica under load writes at once. */
 const [groups, ordersPerGroup] = [40, 10_000];
 const appliedOrderCount = groups * ordersPerGroup;
 const [firstDay, days] = [Date.parse("2025-01-01") / dayMs, 730];
@@ -55,7 +55,7 @@ function applyOrders(): void {
   const [market, stored, random] = [emptyMarket(), new StoredRowCache(schema), seededRandom(1)];
   const unsummed: OrderRow[] = [];
   let [sequence, allMs, sumsMs] = [0, 0, 0];
-  // Single orders are too quick to be timed.
+  // Time the revenue totals for a whole batch, because a single order is too quick to measure.
   const sumGroup = (): void => {
     sumsMs += timeMs(() => {
       for (const order of unsummed.splice(0)) sales.add(order);

@@ -1,4 +1,4 @@
-/** The table of everything that `npm run bench` can measure. */
+/** Defines every system and workload that `npm run bench` can measure. */
 
 import { resolve } from "node:path";
 import { cacheLimits } from "../src/api/http/request/limits.ts";
@@ -32,9 +32,9 @@ import {
 export interface Group {
   readonly name: string;
   readonly title: string;
-  /** The first system is the baseline with which the others are compared. */
+  /** The systems to measure. The first is the baseline with which the others are compared. */
   readonly systems: readonly System[];
-  /** Limits the rounds for a group whose round takes minutes. */
+  /** An upper limit on the number of rounds, for a group in which one round takes minutes. */
   readonly roundsMax?: number;
   readonly works: readonly Workload[];
 }
@@ -68,7 +68,7 @@ const filledSystem = (items: number, count: number): System => {
 const shopFlags = ["--items", `${shopItemCount}`];
 const standbyFlags = [...shopFlags, "--standby"];
 
-/** The systems of the headline. */
+/** The Bazaar configurations and the baseline databases that the main results table compares. */
 export const shopSystems = {
   ours: bazaar(defaultBazaar.name, {}, shopItemCount),
   standalone: bazaar("Bazaar, standalone", { words: ["--standalone"] }, shopItemCount),
@@ -84,11 +84,13 @@ export const shopSystems = {
   bare: bareServer,
 } as const;
 
-/** `BAZAAR_BENCH_BASE` names a built checkout of another version to compare with. Without it, the base is this checkout. */
+/**
+ * `BAZAAR_BENCH_BASE` is the path of another built checkout of Bazaar to compare with. The default is this checkout.
+ */
 const basePath = process.env.BAZAAR_BENCH_BASE;
 const base = basePath === undefined ? {} : { entry: resolve(basePath, "bin/bazaar.mjs") };
 
-/** The systems of the waiting room's rows. */
+/** The Bazaar configurations for the waiting-room benchmarks. */
 export const queueSystems = {
   open: bazaarWithSale("Bazaar, open", "open"),
   closed: bazaarWithSale(defaultBazaar.name, "shop"),

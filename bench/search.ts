@@ -1,10 +1,11 @@
 /**
- * The processor time of a search and of an erasure among many orders, and of placing these orders. With `--against`, a
- * market of another built checkout does the same work at the same time, so that noise affects both alike.
+ * Measures the processor time of placing many orders, of searching them, and of erasing one customer's data from them.
+ * With `--against`, a market from another built checkout does the same work simultaneously, so that noise affects both
+ * alike.
  *
  *     npm run bench:search [-- --against DIRECTORY --orders 500000 --checkouts 5000 --keyed 100000 --standalone]
  *
- * The time is that of all the market's processes, until every replica has stored the result.
+ * The time is summed over all the market's processes, until every replica has stored the result.
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
@@ -29,7 +30,7 @@ const ordersPerBatch = 500;
 const buyersAtOnce = 50;
 const keyed = { connections: 64, perStep: 1_000, warmUp: 30_000 };
 const agent = new Agent({ keepAlive: true });
-/** Searches and erasures are repeated until one of these limits is reached. */
+/** Each search or erasure is repeated `count` times, or until it has used `processorMs` in total. */
 const repetitions = { count: 30, processorMs: 12_000 };
 const lp = { name: "Night Drive LP", quantity: 1 };
 const ticket = { name: "Ticket", quantity: 1 };
@@ -81,7 +82,10 @@ async function checkOut(market: Market, n: number): Promise<void> {
   await send(market, `/orders/${order.data.number}/fulfillments`, { tracking: `DHL 00340434${1e11 + n}` });
 }
 
-/** This function avoids `fetch`, which takes several times as long as the market and would leave it idle. */
+/**
+ * Places one order with an idempotency key. It uses `node:http`, because `fetch` is several times slower than the
+ * market and would leave it idle.
+ */
 function placeKeyedOrder({ url }: Market): Promise<number | undefined> {
   const key = randomUUID();
   const headers = { "content-type": "application/json", "idempotency-key": key };
@@ -103,7 +107,7 @@ async function placeKeyedOrders(market: Market, count: number): Promise<void> {
   );
 }
 
-/** A customer has at most two orders, so the search goes through all the others. */
+/** Searches for customer `n`'s orders. There are only two, so the search has to scan all other orders too. */
 async function search(market: Market, n: number): Promise<void> {
   let found = 0;
   for (let before: Reply<unknown>["next"] = Number.MAX_SAFE_INTEGER; before; ) {
@@ -130,7 +134,10 @@ function usedMs(market: Market): number {
 
 type Step = (market: Market, step: number) => Promise<unknown>;
 
-/** Runs `count` operations, `perStep` in each step, and prints the time per operation. It stops early after `maxMs`. */
+/**
+ * Runs `count` operations on each market, `perStep` per call of `run`, and prints the processor time per operation. It
+ * stops early once a market has used `maxMs` of processor time.
+ */
 async function compare(
   name: string,
   count: number,

@@ -4,12 +4,15 @@ import { measurementsFor } from "./headline-table.ts";
 import type { Group } from "./scenarios.ts";
 import type { Workload } from "./works.ts";
 
-/** Everything that `--only` accepts. */
+/** Lists the names that `--only` accepts: those of table rows, benchmark groups and workloads. */
 export function knownNames(groups: readonly Group[], rows: readonly HeadlineRow[]): readonly string[] {
   return [...rows, ...groups, ...groups.flatMap(({ works }) => works)].map(({ name }) => name);
 }
 
-/** A name selects a group, a workload, or the systems that a headline row compares. Warm-ups are always included. */
+/**
+ * Narrows the benchmark groups to what `names` selects. A name can select a group, a workload, or the systems that one
+ * row of the results table compares. Warm-ups are always included.
+ */
 export function selectBenchmarks(
   groups: readonly Group[],
   rows: readonly HeadlineRow[],

@@ -1,4 +1,7 @@
-/** What is measured: Bazaar in several forms, and the peers, each as processes of its own. */
+/**
+ * Starts the systems that the benchmarks measure: several configurations of Bazaar, and the baseline databases. Each
+ * runs in its own processes.
+ */
 import { randomUUID } from "node:crypto";
 import { Market, type MarketOptions } from "../lab/harness/market.ts";
 import type { EngineServers } from "../test/proof/engine-log.ts";
@@ -10,14 +13,14 @@ import { batches, itemCount, shopOrigin, unitsPerItem } from "./workload.ts";
 
 export interface Server {
   readonly url: string;
-  /** The server's processes, grouped by role. */
+  /** Returns the pids of the server's processes, grouped by role. */
   parts(): Promise<ReadonlyMap<string, readonly number[]>>;
   /** Set only if the server is Bazaar. */
   readonly market?: Market;
   readonly startSeconds?: number;
   /** The number of items, if it differs from `itemCount`. */
   readonly items?: number;
-  /** The secret of the key that confirms holds and signs the tokens of buyers. */
+  /** The secret of the API key that confirms holds and signs buyers' tokens. */
   readonly secret?: string;
   /** The server's certificate, if it uses TLS. */
   readonly ca?: string;
@@ -34,19 +37,22 @@ export interface System {
   readonly dispose?: () => Promise<void>;
 }
 
-/** The first message of a forked server. */
+/** The IPC message that a forked server sends to the benchmark once it is listening. */
 export interface StartedMessage {
   readonly url: string;
-  /** The ids of the server's other processes. */
+  /** The pids of the processes that the server started, such as PostgreSQL's, keyed by role. */
   readonly pids: Readonly<Record<string, number>>;
 }
 
-/** A program that sends `StartedMessage` and ends when this process disconnects. */
+/**
+ * Defines a system that is started by forking a script. The script must send a `StartedMessage`, and exit when this
+ * process disconnects.
+ */
 export function forkedSystem(name: string, program: string, words: readonly string[] = []): System {
   return { name, start: () => startForked(program, words) };
 }
 
-/** A peer that takes holds only from buyers with a token. */
+/** Defines a baseline system that has an API key, and accepts holds only from buyers whose token that key signed. */
 export function peerWithKeys(name: string, program: string, words: readonly string[]): System {
   const secret = `bzk_1_${randomUUID()}`;
   return {
@@ -72,7 +78,7 @@ async function marketParts(market: Market): Promise<ReadonlyMap<string, readonly
   const { leader, processes } = await market.status();
   const parts = new Map<string, number[]>([["supervisor", [market.supervisor.pid ?? 0]]]);
   for (const { name, role, pid } of processes) {
-    // A standalone market has only the supervisor's process.
+    // In a standalone market, every role runs in the supervisor's process, which is already listed.
     if (pid === null || pid === market.supervisor.pid) continue;
     const replica = name === leader ? "leader" : "followers";
     const part = { frontend: "front-ends", catalog: "catalogs", order: replica }[role];
@@ -85,7 +91,7 @@ function serverOf(market: Market, startSeconds: number, close: () => Promise<voi
   return { url: market.url, market, startSeconds, parts: () => marketParts(market), close };
 }
 
-/** The content of a market file with this many items. */
+/** Builds a market definition with the given number of items. */
 function definition(items: number): object {
   const all = Array.from({ length: items }, (_, i) => {
     return { name: `item ${i + 1}`, priceMinor: 100 + (i % 1_000), quantity: unitsPerItem };
@@ -93,7 +99,7 @@ function definition(items: number): object {
   return { name: "benchmark", resource: "stocks", items: all };
 }
 
-/** A new market for each round. */
+/** Defines a benchmark system that starts a fresh Bazaar market in each round. */
 export function bazaar(name: string, options: MarketOptions = {}, items = itemCount): System {
   return {
     name,
@@ -105,7 +111,10 @@ export function bazaar(name: string, options: MarketOptions = {}, items = itemCo
   };
 }
 
-/** Starts a new market for each round. It requires keys, allows the shop's origin, and has the default limits for buyers. */
+/**
+ * Defines a benchmark system that starts a fresh market in each round. The market requires API keys, allows the shop's
+ * origin, and has the default limits for buyers.
+ */
 export function bazaarWithKeys(name: string, items: number): System {
   const token = randomUUID();
   const words = ["--access", "shop", "--allow-origin", shopOrigin];
@@ -131,7 +140,9 @@ export function bazaarWithKeys(name: string, items: number): System {
   };
 }
 
-/** A new market for each round, with its log on newly started etcd or PostgreSQL servers. */
+/**
+ * Defines a benchmark system that starts a fresh market in each round, with its log on new etcd or PostgreSQL servers.
+ */
 export function bazaarOnEngine(
   name: string,
   startEngine: () => Promise<EngineServers>,
@@ -157,7 +168,7 @@ export function bazaarOnEngine(
   };
 }
 
-/** A market that is filled once, and started again for each round. */
+/** Defines a benchmark system whose market is filled with items and orders once, and restarted in each round. */
 export function filledBazaar(name: string, { items, orders }: { items: number; orders: number }): System {
   let market: Market | undefined;
   return {

@@ -1,6 +1,7 @@
 /**
- * The requests that shops send: each has a new random UUID as its `Idempotency-Key`, and is for any of many customers.
- * `wrk` has to build each one, and does so with one `string.format`, because it shares the processors with the server.
+ * Workloads that resemble a real shop's: every order has a fresh random UUID as its `Idempotency-Key`, and one of many
+ * customers. `wrk` must therefore build each request anew. It does so with a single `string.format`, because it shares
+ * the processors with the server.
  */
 import { randomInt } from "node:crypto";
 import { buyerToken } from "../lab/harness/buyer-token.ts";
@@ -20,7 +21,7 @@ local function post(path, headers, body)
     random(0, 0xffffff), random(0, 0xffffff), #body, body)
 end`;
 
-/** Each request orders one unit of a random item for a random customer. */
+/** A workload in which each request orders one unit of a random item for a random customer. */
 export function shopOrders(connections: number): Workload["measure"] {
   return (server, seconds) => {
     const script = `${preamble()}
@@ -35,8 +36,8 @@ end`;
 const tokenLifetimeMs = 3_600_000;
 
 /**
- * A buyer's browser holds a unit of the first item, with its token. The shop's server then confirms the hold, with its
- * key. An operation is a confirmed hold, and so two requests.
+ * A checkout workload on a single item. A buyer's browser holds one unit, using the buyer's token. The shop's server
+ * then confirms the hold, using its API key. Each confirmed hold, which takes two requests, counts as one operation.
  */
 export function hotItemHolds(connections: number): Workload["measure"] {
   return (server, seconds) => {
@@ -67,7 +68,9 @@ end`;
   };
 }
 
-/** Reads random items. With sequential reads, a cache that is slightly too small would miss every time. */
+/**
+ * A workload that reads items in random order. In sequential order, a slightly too small cache would miss every time.
+ */
 export function shopReads(connections: number): Workload["measure"] {
   const script = `
 local random, requests = math.random, {}

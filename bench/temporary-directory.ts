@@ -1,6 +1,6 @@
 /**
- * A directory for the files of a benchmark, and of the database server that runs in it. A shell waits for the end of this
- * process, however it ends, then stops the server and removes the directory.
+ * A temporary directory for a benchmark's files and database server. A separate shell process waits until this process
+ * exits, even by a crash or SIGKILL. It then stops the database server, and removes the directory.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -8,8 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 /**
- * $0 is the directory. Standard input has the ids of the servers, and ends with this process. An exited process has no
- * command line, even if nobody has waited for it.
+ * The clean-up script. $0 is the directory. It reads the servers' pids from standard input, which closes when this
+ * process exits. A server has exited once its /proc/PID/cmdline is empty, which is true even of a zombie.
  */
 const guardScript = `
 servers=
@@ -34,8 +34,8 @@ export class TemporaryDirectory {
   }
 
   /**
-   * Registers a server, which must shut down gracefully on SIGINT. If the server exits by itself, this process must
-   * exit too.
+   * Registers a server's pid, so that the clean-up shell stops it with SIGINT. The server must shut down gracefully on
+   * that signal. If the server exits by itself, this process must exit too.
    */
   addServer(pid: number): void {
     this.#guard.stdin?.write(`${pid}\n`);

@@ -1,4 +1,6 @@
-/** The requests that the benchmarks send. Bazaar, the peers and the bare server all get the same. */
+/**
+ * The requests that the benchmarks send. Bazaar, the baseline databases and the bare HTTP server all get the same ones.
+ */
 
 export interface Request {
   readonly method: "GET" | "POST";
@@ -10,14 +12,14 @@ export interface Request {
 /** The number of items, with ids from 1. There are enough that 64 clients rarely contend for one item. */
 export const itemCount = 1_000;
 
-/** The numbers of items and customers in the headline benchmarks. */
+/** The numbers of items and customers in the benchmarks of the main results table. */
 export const shopItemCount = 10_000;
 export const customerCount = 100_000;
 
-/** The origin of the pages that buyers load. */
+/** The origin of the shop's web pages, which simulated browsers send in the `Origin` header. */
 export const shopOrigin = "https://shop.example";
 
-/** Enough units of each item that none runs out. PostgreSQL's `integer` must hold it. */
+/** The initial stock of each item: large enough never to run out, and small enough for PostgreSQL's `integer`. */
 export const unitsPerItem = 1_000_000_000;
 
 /**
@@ -34,8 +36,8 @@ const order = (id: number): Request => ({ method: "POST", path: "/orders", body:
 export const oneItemOrders: readonly Request[] = [order(1)];
 
 /**
- * Each request has `orders` orders. They take the items in turn, so consecutive requests share no item if there are enough for
- * all of them.
+ * Builds ten batch requests of `orders` orders each. The orders cycle through the items, so consecutive batches share
+ * no item if there are enough items for both.
  */
 export function batches(orders: number, itemsMax = itemCount): readonly Request[] {
   const items = scatteredIndexes(Math.min(itemCount, itemsMax));

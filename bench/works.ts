@@ -10,7 +10,7 @@ import { itemCount, type Request } from "./workload.ts";
 export interface Workload {
   readonly name: string;
   readonly title: string;
-  /** The names of the systems to run. The default is all systems of the group. */
+  /** The names of the systems that run this workload. By default, every system in its benchmark group does. */
   readonly systems?: readonly string[];
   /** The workload's duration, as a multiple of the default duration. */
   readonly times?: number;
@@ -18,7 +18,7 @@ export interface Workload {
   readonly isWarmUp?: true;
   /** The result is a time, not a rate. */
   readonly isDuration?: true;
-  /** Processor time counts from the server's start. */
+  /** Count processor time from the server's start, instead of from the start of this workload. */
   readonly sinceStart?: true;
   readonly measure: (server: Server, seconds: number) => Promise<Measurement>;
 }
@@ -29,7 +29,7 @@ interface ClosedLoop {
   readonly operationsPerRequest?: number;
 }
 
-/** Each connection sends its next request when it has the answer to the one before. */
+/** Creates a closed-loop workload: each connection sends its next request as soon as the previous one is answered. */
 export function closedLoop({
   requests,
   connections = 64,
@@ -38,7 +38,7 @@ export function closedLoop({
   return scriptedLoop(wrkScript(requests), connections, operationsPerRequest);
 }
 
-/** A closed loop with this Lua for `wrk`. */
+/** Creates a closed-loop workload whose requests come from the given Lua script for `wrk`. */
 export function scriptedLoop(
   script: string,
   connections: number,
@@ -54,7 +54,10 @@ export function scriptedLoop(
   };
 }
 
-/** Runs `measure` with a round-trip time of `roundTripMs` between a front-end and every other process. */
+/**
+ * Wraps a workload so that it runs with an added round-trip time of `roundTripMs` between each front-end and the
+ * market's other processes.
+ */
 export function overNetwork(roundTripMs: number, measureWork: Workload["measure"]): Workload["measure"] {
   return async (server, seconds) => {
     const { market } = server;
@@ -70,7 +73,10 @@ export function overNetwork(roundTripMs: number, measureWork: Workload["measure"
   };
 }
 
-/** Orders with an `Idempotency-Key` each, as the client library sends them. Every replica looks it up and stores it. */
+/**
+ * A workload of orders that each have an `Idempotency-Key`, like those of the client library. Every replica has to look
+ * up and store each key.
+ */
 export const keyedOrders: Workload["measure"] = (server, seconds) => {
   const script = `
 local n = 0
@@ -82,7 +88,7 @@ end`;
   return scriptedLoop(script, 64, 1)(server, seconds);
 };
 
-/** Measures the time until every replica's database has all orders of the previous workload. */
+/** Waits until every replica has written all orders so far to its database, and returns how long that took. */
 export const waitUntilStored = async ({ url }: Pick<Server, "url">): Promise<Measurement> => {
   const began = performance.now();
   await eventually("all databases to be complete", async () => {
@@ -94,8 +100,8 @@ export const waitUntilStored = async ({ url }: Pick<Server, "url">): Promise<Mea
 };
 
 /**
- * Waits without requests until the preferred replica leads. If another one won the first election, it would hand over
- * during a later measurement, and two processes would each be leader for a part of it.
+ * Waits, without sending load, until the preferred replica is the leader. Otherwise, leadership could move to it in the
+ * middle of a later measurement, which would split the leader's work between two processes.
  */
 export const waitForPreferredLeader: Workload["measure"] = async ({ market }) => {
   if (market === undefined) throw new Error("this system has no leader");
@@ -104,14 +110,14 @@ export const waitForPreferredLeader: Workload["measure"] = async ({ market }) =>
   return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
 };
 
-/** Waits for the end of `up --warm-up`, and then a few seconds more. */
+/** Waits until a market started with `--warm-up` has finished warming up, and then idles for `seconds`. */
 export const waitForWarmUp: Workload["measure"] = async (server, seconds) => {
   if (!(await poll(async () => server.market?.said.includes("warmed up"), 120_000)))
     throw new Error("the market did not warm up");
   return await measureIdle(server, seconds);
 };
 
-/** Measures an idle server: it sends no requests. */
+/** Sends no requests for `seconds`, so that the benchmark measures an idle server. */
 export const measureIdle: Workload["measure"] = async (_, seconds) => {
   await sleep(seconds * 1_000);
   return { operations: 1, seconds, errors: 0 };

@@ -1,6 +1,6 @@
 /**
- * Generates the client's parsers from the API's schemas. A parser checks the fields that it knows and ignores others. It
- * passes on unknown words of an enumeration, because the service may be newer than the client.
+ * Generates the client library's reply parsers from the API's schemas. A parser validates the fields that it knows, and
+ * ignores others. It lets unknown enum values through, because the server may be newer than the client.
  */
 import { present } from "../src/lib/assert.ts";
 
@@ -16,17 +16,22 @@ export interface Schema {
   readonly additionalProperties?: Schema;
 }
 
-/** How the client's value differs from the reply. */
+/** How the object that the client library returns differs from the JSON in the server's reply. */
 interface Differences {
   readonly omitted?: readonly string[];
-  /** Fields that the schema requires, but older services lack. */
+  /** Fields that the schema requires, but that older servers do not send. */
   readonly optional?: readonly string[];
-  /** Optional texts and integers that are `undefined` instead of absent. */
+  /**
+   * Optional string and integer fields that the parsed object always has, with the value `undefined` if the reply omits
+   * them.
+   */
   readonly alwaysPresent?: readonly string[];
   readonly defaults?: Readonly<Record<string, 0 | false | readonly []>>;
-  /** Expressions that read the reply, which is called `from`. */
+  /**
+   * Fields with custom parsing code. Each value is a TypeScript expression, in which `from` is the reply's JSON object.
+   */
   readonly computed?: Readonly<Record<string, string>>;
-  /** Whether the reply has sums, which may exceed the range of safe integers. */
+  /** Whether the reply contains totals that may exceed the safe integer range, and must be parsed as plain numbers. */
   readonly hasSums?: boolean;
 }
 
@@ -34,7 +39,10 @@ interface Differences {
 const redundantFields = ["price", "total", "name", "quantity"];
 const secret = `f.optionalText(from, "secret")`;
 
-/** The schemas that get a parser, besides the changes of the feed and the schemas that any of them refers to. */
+/**
+ * The reply schemas to generate parsers for. The change feed's schemas, and all schemas that are referenced, get
+ * parsers too.
+ */
 const replies: Readonly<Record<string, Differences>> = {
   Item: {
     omitted: ["price"],
@@ -101,11 +109,14 @@ const block = (lines: readonly string[], indent = ""): string =>
   `{\n${lines.map((line) => `${indent}  ${line},\n`).join("")}${indent}}`;
 
 export function generateParsers(schemas: Readonly<Record<string, Schema>>): string {
-  /** The declarations, keyed by name. Each follows those that it uses. */
+  /** The generated declarations, keyed by name. Each comes after the declarations that it uses. */
   const declarations = new Map<string, string>();
   const named = (name: string): Schema => present(schemas[name], `the schema ${name}`);
 
-  /** An expression for a function like those of src/client/fields.ts. An object without a name gets `name`. */
+  /**
+   * Returns the source code of a parser for one field, built from src/client/fields.ts. `name` names the parser of an
+   * inline object schema.
+   */
   function fieldParser(schema: Schema, name: string, hasSums = false): string {
     const words = enumValuesOf(schema);
     if (words.length > 0) return `f.word<${words.map((word) => `"${word}"`).join(" | ")}>`;
@@ -120,7 +131,7 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
     throw new Error(`The client cannot parse ${name}: ${JSON.stringify(schema)}. Extend fieldParser.`);
   }
 
-  /** Declares the parser of an object, and returns its name. */
+  /** Generates the parser function for an object schema, and returns the function's name. */
   function objectParser(name: string, schema = named(name), differences = replies[name] ?? {}): string {
     const { omitted, optional, alwaysPresent, defaults = {}, computed = {}, hasSums } = differences;
     const members = Object.entries(computed).map(([field, expression]) => `${field}: ${expression}`);

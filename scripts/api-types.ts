@@ -1,6 +1,6 @@
 /**
- * `npm run api-types`: writes the types and the parsers that the client library derives from the API's description.
- * api-types.test.ts fails if they are outdated.
+ * `npm run api-types`: generates the client library's types and parsers from the OpenAPI description. api-types.test.ts
+ * fails if the generated files are outdated.
  */
 import { writeFileSync } from "node:fs";
 import { registerHooks } from "node:module";
@@ -9,7 +9,8 @@ import { featureApis } from "../src/api/routes/index.ts";
 import { operationRoutes } from "../src/processes/frontend/server/operations.ts";
 import { generateParsers, type Schema } from "./api-parsers.ts";
 
-// openapi-typescript needs the compiler's programmatic API, which TypeScript 7 lacks. This package has TypeScript 6.
+// openapi-typescript needs the compiler's programmatic API, which TypeScript 7 lacks. @ts-morph/common bundles
+// TypeScript 6, so that is used instead.
 const olderCompiler = import.meta.resolve("@ts-morph/common/dist/typescript.js");
 registerHooks({
   resolve: (specifier, context, next) =>
@@ -21,7 +22,7 @@ export const description = describeApi([...featureApis, { routes: operationRoute
   resource: "stocks",
 });
 
-/** What `openapi-typescript` writes for a description. */
+/** Runs `openapi-typescript` on an OpenAPI description, and returns the generated TypeScript source. */
 export async function typesOf(api: object, immutable = false): Promise<string> {
   return astToString(await generate(JSON.stringify(api), { immutable, silent: true }));
 }
@@ -33,7 +34,7 @@ const allSchemas = (description.components as { readonly schemas: Readonly<Recor
 
 export const clientParsers = (): string => generateParsers(allSchemas);
 
-/** The schemas that the types of src/client name. Those that they refer to are added. */
+/** The schemas that src/client uses directly. The schemas that these refer to are included automatically. */
 const usedSchemas = [
   ...["Item", "NewItem", "ItemChange", "Order", "NewOrder", "NewReturn", "Hold", "NewHold", "Confirmation"],
   ...["Webhook", "Imported", "StockMovement", "Key", "NewKey", "Access", "AccessChange", "Actor", "Caller"],

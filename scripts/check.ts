@@ -15,21 +15,24 @@ interface Check {
   readonly isLong?: true;
 }
 
-/** Several checkers would each resolve the same types. A later run checks only what has changed. */
+/**
+ * Defines the type check of one project. It is incremental, so a later run checks only what has changed. It uses a
+ * single checker thread, because several would each resolve the same types.
+ */
 function typeCheck(name: string, project: string): Check {
   const state = `node_modules/.cache/${name.replace(" ", "-")}.tsbuildinfo`;
   const flags = ["--noEmit", "--checkers", "1", "--incremental", "--tsBuildInfoFile", state];
   return { name, command: "tsc", arguments: ["-p", project, ...flags] };
 }
 
-/** The slowest checks come first, so that they overlap with the others. */
+/** All static checks. The slowest come first, so that they run in parallel with the others. */
 const checks: readonly Check[] = [
   typeCheck("types", "."),
   { name: "dead code", command: "knip", arguments: ["--no-progress", "--no-config-hints"], isLong: true },
   { name: "layers", command: "node", arguments: ["scripts/layers.ts"], isLong: true },
   { name: "promises", command: "oxlint", arguments: ["--deny-warnings"], isLong: true },
   { name: "format and lint", command: "biome", arguments: ["check", "--error-on-warnings", "."] },
-  // Loading the read requests assembles all features, which refuses a code or a flag that is taken.
+  // Importing this module registers all features, which throws if two of them use the same code or flag.
   { name: "features", command: "node", arguments: ["src/protocol/reads/read-request.ts"] },
   { ...typeCheck("page types", "src/ui/console"), isLong: true },
   typeCheck("example types", "examples/drop/page"),
@@ -50,7 +53,10 @@ interface CheckResult {
 
 export const root = join(import.meta.dirname, "..");
 
-/** The environment for tools and tests: finds the project's Node and tools without npm too, and shares a compile cache. */
+/**
+ * The environment variables for tools and tests. They put the project's own Node and tools on the PATH, even without
+ * npm, and enable a shared compile cache.
+ */
 export const environment = {
   ...process.env,
   PATH: [join(root, "node_modules", ".bin"), process.env.PATH].join(delimiter),
@@ -62,7 +68,8 @@ function runCheck(check: Check): Promise<CheckResult> {
   return new Promise((resolve) => {
     const child = spawn(check.command, check.arguments, {
       cwd: root,
-      // The type checkers are Go programs, which otherwise spend much of their time collecting garbage.
+      // Raise Go's GC threshold: the type checkers are Go programs, and would otherwise spend much of their time
+      // collecting garbage.
       env: { GOGC: "400", ...environment },
       stdio: ["ignore", "pipe", "pipe"],
     });
@@ -82,7 +89,7 @@ function runCheck(check: Check): Promise<CheckResult> {
   });
 }
 
-/** Run the checks, with one for each core at a time, and print their results. */
+/** Runs the checks in parallel, one per core, and prints their results. */
 export async function runChecks(which: "quick" | "all"): Promise<CheckTally> {
   const started = performance.now();
   const waiting = checks.filter(({ isLong }) => which === "all" || !isLong);

@@ -1,6 +1,7 @@
 /**
- * `client-package.ts DIRECTORY`: completes the build in DIRECTORY for projects that import it. It adds CommonJS versions of the
- * client and of `bazaar/testing`, which Jest needs by default, and makes the package `bazaar-client` in DIRECTORY/client.
+ * `client-package.ts DIRECTORY`: adds to the build in DIRECTORY what projects that import Bazaar need. These are
+ * CommonJS versions of the client and of `bazaar/testing`, which Jest needs by default, and the separate package
+ * `bazaar-client` in DIRECTORY/client.
  */
 import { cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -27,14 +28,14 @@ async function bundleAsCommonjs(path: string, options: BuildOptions = {}): Promi
 
 for (const path of globSync("src/**/*.d.ts", { cwd: built })) {
   const file = join(built, path);
-  // This marker is removed. With it, TypeScript would not accept a client of one package where that of the other is
-  // expected.
+  // Remove `#private` from the type declarations. With it, TypeScript would treat the client classes of `bazaar` and
+  // `bazaar-client` as incompatible.
   writeFileSync(file, readFileSync(file, "utf8").replace(/^ *#private;\r?\n/gm, ""));
   cpSync(file, join(commonjs, path));
 }
 writeFileSync(join(commonjs, "package.json"), '{ "type": "commonjs" }\n');
 await bundleAsCommonjs("src/client/index");
-// The market's program is found relative to the ES module.
+// `bazaar/testing` locates the market's executable from `import.meta.url`, so set that to the ES module's URL.
 await bundleAsCommonjs("src/test-market/index", {
   define: { "import.meta.url": "esModuleUrl" },
   banner: {
@@ -47,7 +48,7 @@ for (const path of globSync(["{,commonjs/}src/{client,lib/random.d.ts}", "common
 }))
   cpSync(join(built, path), join(folder, path), { recursive: true });
 for (const name of ["LICENSE", "NOTICE"]) cpSync(join(root, name), join(folder, name));
-// The guide's links to other pages of the manual would lead nowhere.
+// Use the client guide as the package's README, but strip its links to other pages, which the package does not contain.
 const guide = readFileSync(join(root, "docs/client.md"), "utf8");
 writeFileSync(join(folder, "README.md"), guide.replace(/\[([^[\]]+)\]\([\w./-]+\.md(#[\w-]+)?\)/g, "$1"));
 
@@ -64,7 +65,7 @@ const clientManifest = {
   type: "module",
   sideEffects: false,
   engines: { node: ">=20" },
-  // This serves tools that do not read `exports`.
+  // `main` and `types` are for older tools that do not read `exports`.
   main: "./commonjs/src/client/index.js",
   types: "./src/client/index.d.ts",
   exports: { ".": Object.fromEntries(conditions), "./package.json": "./package.json" },

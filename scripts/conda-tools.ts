@@ -1,6 +1,6 @@
 /**
- * Programs that suites of `npm run prove` need and Debian does not have. They come from conda-forge, through `micromamba`,
- * into a folder of this checkout.
+ * Provides the programs that some suites of `npm run prove` need and Debian does not package. `micromamba` installs
+ * them from conda-forge into a folder of this checkout.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -17,7 +17,10 @@ const packages = {
 
 export type CondaProgram = keyof typeof packages;
 
-/** The path of a program. If it is not on the path, root installs it with `micromamba`, if that is there. */
+/**
+ * Returns a program's path, or `undefined` if it is unavailable. If it is not on the PATH, and this process runs as
+ * root, tries to install it with `micromamba`.
+ */
 export function provideCondaProgram(command: CondaProgram): string | undefined {
   const found = findProgram(command);
   if (found !== undefined) return found;
@@ -30,6 +33,6 @@ export function provideCondaProgram(command: CondaProgram): string | undefined {
   return existsSync(path) ? path : undefined;
 }
 
-/** Why a test that needs this program is skipped, and how to get it. */
+/** Returns the skip reason for a test whose program is missing, including where to get the program. */
 export const missingCondaProgram = (command: CondaProgram): string =>
   `${command} is not on the path; conda-forge has it as ${packages[command]}`;

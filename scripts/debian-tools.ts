@@ -1,6 +1,7 @@
 /**
- * Tools that some tests and benchmarks need besides npm packages. As root on Debian they are installed automatically.
- * Elsewhere a message says how to install them, and the tests that need them are skipped. With CI=true the run fails instead.
+ * The system tools that some tests and benchmarks need. When run as root on Debian, they are installed automatically.
+ * Elsewhere, a message says how to install them, and the tests that need them are skipped. With CI=true, a missing tool
+ * fails the run instead.
  */
 import { spawnSync } from "node:child_process";
 import { accessSync, constants, globSync } from "node:fs";
@@ -12,7 +13,7 @@ export interface Tool {
   readonly isThere: () => boolean;
 }
 
-/** The path of a program. Debian puts servers into /usr/sbin, which only root has in its path. */
+/** Finds an executable on the PATH or in /usr/sbin. Debian installs servers there, but only root has it on the PATH. */
 export function findProgram(command: string): string | undefined {
   const directories = [...(process.env.PATH ?? "").split(delimiter), "/usr/sbin"];
   return directories
@@ -57,20 +58,23 @@ function install(names: readonly string[]): boolean {
     return spawnSync("apt-get", words, { env, stdio: ["ignore", "ignore", "inherit"] }).status === 0;
   };
   const installed = (): boolean => run("install", "--yes", "--no-install-recommends", ...names);
-  // The package lists may be missing or out of date.
+  // If installing fails, update apt's package lists, which may be missing or outdated, and try again.
   return installed() || (run("update") && installed());
 }
 
 const isMissing = ({ isThere }: Tool): boolean => !isThere();
 
-/** Install these tools, unless they are there, as root on Debian. Returns the packages that were installed. */
+/**
+ * Installs the missing ones of these tools, if this process runs as root on Debian. Returns the packages that were
+ * installed.
+ */
 export function installMissing(wanted: readonly Tool[]): readonly string[] {
   const names = wanted.filter(isMissing).map(({ debianPackage }) => debianPackage);
   const mayInstall = names.length > 0 && process.getuid?.() === 0 && isInstalled("apt-get");
   return mayInstall && install(names) ? names : [];
 }
 
-/** Install missing tools for tests. Returns the packages that are still missing. */
+/** Installs the tools that tests need, if possible. Returns the packages that are still missing. */
 export function provideTools(): readonly string[] {
   const installed = installMissing(tools);
   if (installed.length > 0) console.log(`installed ${installed.join(", ")}, which some tests need`);

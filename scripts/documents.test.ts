@@ -1,4 +1,7 @@
-/** The documents name files and sections that exist, and the contents list them all. */
+/**
+ * Tests that the docs refer only to files and headings that exist, and that the manual's table of contents lists every
+ * page.
+ */
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
@@ -23,7 +26,7 @@ function anchorsOf(path: string): ReadonlySet<string> {
   );
 }
 
-test("every link leads to a file, and every anchor to a heading", () => {
+test("every link in the docs points to an existing file, and every anchor to an existing heading", () => {
   const broken: string[] = [];
   for (const path of paths) {
     for (const [, target = ""] of withoutCode(read(path)).matchAll(/\]\(([^()\s]+)\)/g)) {
@@ -39,12 +42,12 @@ test("every link leads to a file, and every anchor to a heading", () => {
   assert.deepEqual(broken, []);
 });
 
-test("the manual's contents list every page, once", () => {
+test("the manual's table of contents lists every Markdown page exactly once", () => {
   const listed = parseContents(read(contentsPath)).flatMap(({ entries }) => entries.map(({ path }) => path));
   assert.deepEqual([contentsPath, ...listed.filter((path) => path.endsWith(".md"))].sort(), paths.toSorted());
 });
 
-test("every path of the repository that a document names exists", () => {
+test("every repository path that the docs mention exists", () => {
   const missing: string[] = [];
   for (const path of paths) {
     for (const [named] of read(path).matchAll(
@@ -56,7 +59,7 @@ test("every path of the repository that a document names exists", () => {
   assert.deepEqual(missing, []);
 });
 
-test("no documented command fetches a package named like Bazaar from npm, where others own those names", () => {
+test("no command in the docs installs `bazaar` or `bazaar-client` from npm, where those names belong to other projects", () => {
   const fetching =
     /\b(?:npx|npm (?:exec|x|install|i|add))(?: (?!--no-install)[\w@=-]+)* bazaar(?:-client)?(?![\w/-])/;
   const examples = globSync("{examples,deploy}/**/*.{md,ts,mjs,service,yaml}", { cwd: root });
@@ -66,7 +69,7 @@ test("no documented command fetches a package named like Bazaar from npm, where 
   );
 });
 
-test("each step of an order links to code, and the linked files declare those functions", () => {
+test("each step of the order walkthrough in ARCHITECTURE.md links to functions that the linked files really declare", () => {
   const [, section = ""] = /^## An order in .*\n([\s\S]*?)^## /m.exec(read("ARCHITECTURE.md")) ?? [];
   const steps = section.split(/^\d+\. /m).slice(1);
   assert.equal(steps.length, 7);
@@ -83,7 +86,7 @@ test("each step of an order links to code, and the linked files declare those fu
   }
 });
 
-test("the source tree shows existing folders, and either all or none of a folder's subfolders", () => {
+test("the folder tree in ARCHITECTURE.md shows only existing folders, and either all or none of each folder's subfolders", () => {
   const [, tree = ""] = /^```text\n(src\/.*?)^```/ms.exec(read("ARCHITECTURE.md")) ?? [];
   let ancestors: readonly string[] = [];
   const shown = Array.from(tree.matchAll(/^( *)([\w-]+)\//gm), ([, indent = "", name = ""]) => {

@@ -5,7 +5,7 @@ import { dirname, join, relative } from "node:path";
 import { test } from "node:test";
 import { checkLayers } from "./layers.ts";
 
-/** Checks a tree of files under a temporary root. */
+/** Writes the given files into a temporary project, runs the layer check on it, and returns the violations. */
 async function violationsOf(tree: Readonly<Record<string, string>>): Promise<readonly string[]> {
   const root = mkdtempSync(join(tmpdir(), "bazaar-layers-"));
   try {
@@ -24,7 +24,9 @@ async function violationsOf(tree: Readonly<Record<string, string>>): Promise<rea
   }
 }
 
-/** The rules that a chain of imports breaks. Each file of the chain imports the next file or module. */
+/**
+ * Returns the layering rules that a chain of imports violates. In the chain "a → b → c", each file imports the next.
+ */
 async function rulesBrokenBy(chain: string): Promise<readonly string[]> {
   const tree: Record<string, string> = {};
   const names = chain.split(" → ");
@@ -86,25 +88,25 @@ const planted: Readonly<Record<string, readonly string[]>> = {
 };
 
 for (const [rule, chains] of Object.entries(planted))
-  test(`a planted violation is reported: ${rule}`, async () => {
+  test(`the layer check reports an import that breaks the rule: ${rule}`, async () => {
     for (const chain of chains) assert.deepEqual(await rulesBrokenBy(chain), [rule], chain);
   });
 
-test("a cycle between features is reported", async () => {
+test("the layer check reports an import cycle between two features", async () => {
   assert.deepEqual(
     await rulesBrokenBy("src/features/holds/a.ts → src/features/orders/a.ts → src/features/holds/b.ts"),
     ["a folder of src/features imports only lower ranks", "no cycles between folders"],
   );
 });
 
-test("tests may import higher ranks, and the lab may import test doubles", async () => {
+test("the layer check lets tests import from higher layers, and lets lab/ import test doubles", async () => {
   assert.deepEqual(
     await rulesBrokenBy("src/market/a.test.ts → lab/sim/a.ts → src/storage/doubles/a.ts → src/market/a.ts"),
     [],
   );
 });
 
-test("an import of a higher rank is reported in every syntax", async () => {
+test("the layer check reports an import from a higher layer in any syntax: type imports, re-exports and dynamic imports", async () => {
   const tree = {
     "src/ui/value.ts": 'import { t } from "../cli/a.ts";',
     "src/ui/type.ts": 'import type { T } from "../cli/a.ts";',

@@ -9,7 +9,7 @@ import { buildPages } from "./pages.ts";
 
 await buildPages();
 
-test("each page allows only its own script and style, and a recording sends no requests", () => {
+test("each built page's Content Security Policy allows only its own script and style, and forbids network requests on the recording page", () => {
   for (const [name, source] of Object.entries({ console: "self", office: "self", recording: "none" })) {
     const html = readFileSync(join(root, `dist/${name}.html`), "utf8");
     const [, policy] = /"Content-Security-Policy" content="([^"]+)"/.exec(html) ?? [];
@@ -20,7 +20,7 @@ test("each page allows only its own script and style, and a recording sends no r
   }
 });
 
-test("user text in a recording is escaped in its page", async () => {
+test("text such as </script> in a recorded run is escaped when the recording is embedded in an HTML page", async () => {
   const recording = { market: "</script></head><!-- $& $'" } as Recording;
   const [, json = ""] = /id="recording">([^<]*)<\/script>/.exec(await recordingPage(recording)) ?? [];
   assert.deepEqual(JSON.parse(json), recording);

@@ -1,6 +1,7 @@
 /**
- * pages.ts [DIRECTORY]: builds the console, the recording and the back office. Each becomes one HTML file with its script,
- * its style and its content security policy, so a server only sends a file and needs no compiler.
+ * `pages.ts [DIRECTORY]`: builds the web pages: the console, the viewer for recorded runs, and the back office. Each
+ * becomes one HTML file that includes its script, styles and content security policy, so a server only sends a file and
+ * needs no compiler.
  */
 import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -13,9 +14,12 @@ interface Page {
   readonly title: string;
   readonly script: string;
   readonly styles: readonly string[];
-  /** Where the page may send requests. */
+  /** The content security policy's `connect-src`: where the page may send requests. */
   readonly connectSource: "'self'" | "'none'";
-  /** Code that the page starts in a worker, with the npm packages that it contains. The element `#worker` has it as JSON. */
+  /**
+   * The script that the page runs in a web worker, and the npm packages bundled in it. It is embedded as JSON in the
+   * element `#worker`.
+   */
   readonly worker?: {
     readonly script: string;
     readonly version: string;
@@ -48,7 +52,10 @@ const pages: Readonly<Record<string, Page>> = {
   },
 };
 
-/** esbuild escapes `</script` and `</style`, so the result can stand in a page. */
+/**
+ * Bundles and minifies a script or stylesheet. esbuild escapes `</script` and `</style`, so the result is safe to
+ * inline in HTML.
+ */
 async function bundle(source: string): Promise<string> {
   const { outputFiles } = await build({
     absWorkingDir: root,
@@ -75,10 +82,10 @@ export async function htmlOf(page: Page): Promise<string> {
   const { worker } = page;
   const script = await bundle(page.script);
   const style = (await Promise.all(page.styles.map(bundle))).join("");
-  // Nothing is loaded from elsewhere, and no text of the market can become a script.
+  // The policy blocks all external resources, and keeps text from the market's data from running as a script.
   const policy = [
     "default-src 'none'",
-    // A worker inherits this policy, and the market's codecs are generated code (src/lib/codec.ts).
+    // A worker inherits this policy, and needs 'unsafe-eval' because src/lib/codec.ts generates code at run time.
     `script-src ${hashSource(script)}${worker ? " 'unsafe-eval'; worker-src blob:" : ""}`,
     `style-src ${hashSource(style)}`,
     "img-src data:",
@@ -110,7 +117,10 @@ ${included.join("\n")}
 `;
 }
 
-/** Replaces the pages that have changed, each atomically: servers and other tests may be reading them. */
+/**
+ * Builds all pages into the directory. It replaces only changed files, and does so atomically, because servers and
+ * tests may be reading them.
+ */
 export async function buildPages(directory: string = join(root, "dist")): Promise<void> {
   mkdirSync(directory, { recursive: true });
   for (const [name, page] of Object.entries(pages)) {

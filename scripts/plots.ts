@@ -1,6 +1,6 @@
 /**
- * `npm run plots`: runs `bazaar evaluate` with the given flags, and replaces its plots and findings in the manual. It needs
- * Chromium, and an idle machine.
+ * `npm run plots`: runs `bazaar evaluate` with the given flags, and updates the plots and findings in
+ * docs/published-systems.md. It needs Chromium, and an idle machine.
  */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -16,7 +16,10 @@ const generatedSection = /(?<=<!-- plots -->\n).*(?=<!-- \/plots -->)/s;
 const plotsOnlyStyle =
   "section { border: 0; padding: 1px 1rem 1rem; } section > :not(figure), .scroll { display: none; }";
 
-/** Saves the plots of each section as one image. Returns the Markdown that shows them. */
+/**
+ * Saves a screenshot of the plots in each section of the evaluation report. Returns the Markdown that embeds the
+ * images.
+ */
 async function savePlots(page: Page): Promise<string> {
   const fact = (name: string): Promise<string | null> =>
     page.locator(`dt:text-is("${name}") + dd`).textContent();

@@ -15,13 +15,13 @@ test("the pages in docs/reference match what `npm run references` generates", ()
   }
 });
 
-test("every object has a table of its fields", () => {
+test("every object in the generated API reference has a table of its fields", () => {
   const [, ...sections] = generateReferences().get("objects.md")?.split("\n## ") ?? [];
   assert.ok(sections.length > 0);
   for (const section of sections) assert.match(section, /^\| field \|/m);
 });
 
-test("every command has a section with all of its flags", () => {
+test("the generated command reference has a section for every public subcommand, with all of its flags", () => {
   const sections = generateReferences().get("commands.md")?.split("\n## ") ?? [];
   for (const [subcommand, { internal, flags }] of Object.entries(subcommands)) {
     const section = sections.find((text) => text.startsWith(`${subcommand}\n`));

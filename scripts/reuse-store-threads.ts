@@ -1,9 +1,10 @@
 /**
- * Lets the SQLite stores of a test process reuse their threads. Tests open hundreds of stores, and loading a thread's modules
- * takes several times as long as such a test.
+ * Speeds up tests by letting the SQLite stores in one test process reuse their worker threads. Tests open hundreds of
+ * stores, and loading a new thread's modules takes several times as long as a typical store test.
  *
- * A reused thread evaluates its entry module again, with a new port. A thread that has failed really ends, because only that closes
- * its database. Real markets, single test files and `npm run prove` start every thread anew.
+ * A reused thread evaluates its entry module again, with a new message port. A thread that has failed is terminated
+ * instead, because only that closes its database. Real markets, single test files and `npm run prove` never reuse
+ * threads.
  */
 import { EventEmitter } from "node:events";
 import { syncBuiltinESMExports } from "node:module";
@@ -12,15 +13,18 @@ import type { ThreadData } from "../src/lib/threads/start-thread.ts";
 import type { ThreadReport } from "../src/storage/sqlite/file/thread-messages.ts";
 
 /**
- * A thread is reused at most this often: each evaluation of the entry module stays in memory, and a few hundred exceed
- * the heap limit.
+ * The maximum number of stores that one thread serves. Each evaluation of the entry module stays in memory, and a few
+ * hundred would exceed the heap limit.
  */
 const usesMax = 100;
 const uses = new WeakMap<object, number>();
 
 const RealWorker = threads.Worker;
 
-/** Replaces the last statement of the bootstrap code in src/lib/threads/start-thread.ts. */
+/**
+ * Code that makes a thread import its entry module anew for each store. It replaces the last statement of the bootstrap
+ * code in src/lib/threads/start-thread.ts.
+ */
 const importOnRequest = `
   const threads = require("node:worker_threads");
   // A thread could not raise its priority again for the next store.
@@ -36,7 +40,7 @@ const importOnRequest = `
 /** Idle threads, by their entry module and memory limits. */
 const idleThreads = new Map<string, Worker[]>();
 
-/** Returns the part of a `Worker` that the store uses. */
+/** Takes an idle thread, or starts one, and returns a proxy with the `Worker` methods that the store uses. */
 function borrowThread(bootstrap: string, options: WorkerOptions): EventEmitter {
   const { entry, data }: ThreadData<unknown> = options.workerData;
   const key = JSON.stringify([entry, options.resourceLimits]);

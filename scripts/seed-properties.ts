@@ -1,4 +1,7 @@
-/** Loaded before a test file with properties: gives them the seed of this run, and their default number of cases. */
+/**
+ * Preloaded before each test file that uses fast-check. It sets this run's seed, and the default number of generated
+ * cases.
+ */
 import fc from "fast-check";
 import { byDepth } from "../src/lib/depth.test-support.ts";
 import { testSeed } from "./test-seed.ts";

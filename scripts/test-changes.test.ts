@@ -14,7 +14,7 @@ const sources = {
   "c/plugins.test.ts": `import(\`../plugins/\${name}.ts\`);`,
 };
 
-test("a change selects the tests that import or name the file, however indirectly, and no others", (t) => {
+test("`--changed` selects exactly the tests that import or mention a changed file, directly or indirectly", (t) => {
   const root = mkdtempSync(join(tmpdir(), "bazaar-changes-"));
   t.after(() => rmSync(root, { recursive: true }));
   const git = (command: string): unknown =>

@@ -1,12 +1,13 @@
 /**
- * Which files a change can affect, for `npm test -- --changed`. A module depends on every file whose path is in one of its
- * strings: imports, but also threads, child programs and documents. A path that is put together from parts may be missed.
+ * Finds the test files that local changes can affect, for `npm test -- --changed`. A module counts as depending on
+ * every file whose path appears in one of its strings. That covers imports, worker threads, child programs and
+ * documents. A path that is built from several strings may be missed.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-/** Uncommitted and untracked files, and those of commits that the upstream branch lacks. */
+/** Lists the files that are uncommitted, untracked, or changed in commits that have not been pushed upstream. */
 function changedFiles(root: string): readonly string[] {
   const fork = spawnSync("git", ["merge-base", "HEAD", "@{upstream}"], { cwd: root, encoding: "utf8" });
   const base = fork.status === 0 ? fork.stdout.trim() : "HEAD";
@@ -22,7 +23,10 @@ function listGitFiles(root: string, ...command: readonly string[]): readonly str
     .slice(0, -1);
 }
 
-/** The `files` that a module names, from its own folder or from the root. Stars and placeholders match any name. */
+/**
+ * Returns the paths that appear in a module's strings, relative to its folder or to the root. A path with `*` or a
+ * template placeholder is matched against `files`.
+ */
 function filesReferencedBy(module: string, source: string, files: readonly string[]): readonly string[] {
   const strings = source.replaceAll(/\$\{[^{}]*\}/g, "*").matchAll(/["`]([\w./*-]*[./][\w./*-]*)["`]/g);
   return Array.from(strings).flatMap(([, text = ""]) => {
@@ -39,7 +43,9 @@ function filesReferencedBy(module: string, source: string, files: readonly strin
   });
 }
 
-/** Returns whether a test file, given by its path from `root`, depends on a file that was changed locally. */
+/**
+ * Returns a predicate that says whether a test file, given by its path from `root`, depends on a locally changed file.
+ */
 export function affectedByChanges(root: string): (file: string) => boolean {
   const changed = changedFiles(root);
   if (changed.includes("package-lock.json")) return () => true;
@@ -51,7 +57,8 @@ export function affectedByChanges(root: string): (file: string) => boolean {
   const usesOf = Map.groupBy(uses, ({ used }) => used);
   const affected = new Set(changed);
   for (const file of affected) for (const { user } of usesOf.get(file) ?? []) affected.add(user);
-  // Data that no module names, such as a scenario, is read by tests in its folder or the one above.
+  // Assume that a changed data file that no module mentions, such as a scenario, affects the tests in its folder and in
+  // the parent folder.
   const data = changed.filter((file) => !usesOf.has(file) && !modules.includes(file));
   const folders = new Set(data.flatMap((file) => [dirname(file), dirname(dirname(file))]));
   return (file) => affected.has(file) || folders.has(dirname(file));

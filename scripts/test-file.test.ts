@@ -13,7 +13,10 @@ const program = `
   console.log(JSON.stringify(await runTestFiles(JSON.parse(process.env.PLANTED_FILES), Number(process.env.PLANTED_LIMIT_MS))));
 `;
 
-/** Run test files with these sources, from another process because a test cannot run other tests. */
+/**
+ * Writes test files with these sources, runs them, and returns the tally. It uses a child process, because a test
+ * cannot run other tests.
+ */
 async function tallyOf(
   sources: string | readonly string[],
   limitMs = 20_000,
@@ -47,7 +50,7 @@ async function tallyOf(
   }
 }
 
-test("tests are counted one by one, suites are not", async () => {
+test("the test runner counts each test once, and does not count suites as tests", async () => {
   const { passed, failed, skipped } = await tallyOf(`
     test("one", () => {});
     suite("of two", () => { test("two", () => {}); test("three", () => {}); });
@@ -55,7 +58,7 @@ test("tests are counted one by one, suites are not", async () => {
   assert.deepEqual({ passed, failed, skipped }, { passed: 3, failed: 0, skipped: [] });
 });
 
-test("a failure is reported once, with the names of its suites and the file's output", async () => {
+test("the test runner reports a failed test once, with the names of its enclosing suites and the file's output", async () => {
   const { passed, failed, report } = await tallyOf(`
     suite("outer", () => { test("inner", () => { console.log("a clue"); assert.equal(1, 2); }); });
   `);
@@ -64,7 +67,7 @@ test("a failure is reported once, with the names of its suites and the file's ou
   assert.match(report[1] ?? "", /a clue/);
 });
 
-longTest("skipped tests and suites are named, with the reason", async () => {
+longTest("the test runner lists skipped tests and suites by name, with the reason for skipping", async () => {
   const { passed, skipped } = await tallyOf(`
     test("runs", () => {});
     test("needs strace", { skip: "no strace here" }, () => {});
@@ -78,17 +81,20 @@ longTest("skipped tests and suites are named, with the reason", async () => {
   );
 });
 
-longTest("with CI=true a skipped test or suite has failed, unless it needs root", async () => {
-  const source = `
+longTest(
+  "with CI=true, the test runner counts a skipped test or suite as failed, unless it was skipped because it needs root",
+  async () => {
+    const source = `
     test("mounts", { skip: "needs Linux and root" }, () => {});
     suite("on etcd", { skip: "etcd is not installed" }, () => { test("inside", () => {}); });
     test("without a reason", (t) => t.skip());`;
-  const { failed, skipped, report } = await tallyOf(source, undefined, true);
-  assert.deepEqual([failed, skipped.length], [2, 1]);
-  assert.match(report[0] ?? "", /on etcd\n.*skipped \(etcd is not installed\)/);
-});
+    const { failed, skipped, report } = await tallyOf(source, undefined, true);
+    assert.deepEqual([failed, skipped.length], [2, 1]);
+    assert.match(report[0] ?? "", /on etcd\n.*skipped \(etcd is not installed\)/);
+  },
+);
 
-longTest("a file without tests, with an error while loading, or with an early exit has failed", async () => {
+longTest("the test runner fails a file that has no tests, throws while loading, or exits early", async () => {
   const sources = ["", "throw new Error('at once');", "test('cut short', async () => process.exit(0));"];
   for (const source of sources) {
     const { passed, failed } = await tallyOf(source);
@@ -96,21 +102,24 @@ longTest("a file without tests, with an error while loading, or with an early ex
   }
 });
 
-longTest("a failing hook is a failure though every test passed", async () => {
-  const { failed } = await tallyOf(`
+longTest(
+  "the test runner counts a failing `after` hook as a failure, even if every test passed",
+  async () => {
+    const { failed } = await tallyOf(`
     import { after } from "node:test";
     suite("hooked", () => { after(() => assert.fail("after")); test("fine", () => {}); });
   `);
-  assert.equal(failed, 1);
-});
+    assert.equal(failed, 1);
+  },
+);
 
-longTest("a file that hangs is killed at its limit and has failed", async () => {
+longTest("the test runner kills a hanging test file at its time limit, and counts it as failed", async () => {
   const { failed, report } = await tallyOf(`setInterval(() => {}, 1_000); test("fine", () => {});`, 1_000);
   assert.ok(failed > 0);
   assert.match(report.join("\n"), /killed after 1 s/);
 });
 
-test("files that share a process run one after another, each with its own hooks and failures", async () => {
+test("test files that share a process run one after another, and one file's hooks and failures do not affect the others", async () => {
   const { passed, failed, report } = await tallyOf([
     `test.beforeEach(() => { globalThis.hooks = 1; }); test.after(() => { globalThis.hooks++; }); test("one", () => {});`,
     `assert.equal(globalThis.hooks, 2); await 0; test("two", () => assert.equal(globalThis.hooks, 2));`,
@@ -126,20 +135,26 @@ test("files that share a process run one after another, each with its own hooks 
   );
 });
 
-longTest("a shared process that ends early, or has an error after its test, has failed", async () => {
-  const fine = `test("fine", () => {});`;
-  const early = await tallyOf([fine, `${fine} test("cut short", () => process.exit(0));`, fine]);
-  assert.match(early.report.join(), /Unfinished: .*planted-1.*planted-2/);
-  const late = await tallyOf([`test("leaks", () => void setTimeout(assert.fail, 20));`, fine]);
-  assert.ok(early.failed > 0 && late.failed > 0);
-  assert.match(late.report.join(), /leaks/);
-});
+longTest(
+  "the test runner reports a failure if a process with several test files exits early, or throws after a test has finished",
+  async () => {
+    const fine = `test("fine", () => {});`;
+    const early = await tallyOf([fine, `${fine} test("cut short", () => process.exit(0));`, fine]);
+    assert.match(early.report.join(), /Unfinished: .*planted-1.*planted-2/);
+    const late = await tallyOf([`test("leaks", () => void setTimeout(assert.fail, 20));`, fine]);
+    assert.ok(early.failed > 0 && late.failed > 0);
+    assert.match(late.report.join(), /leaks/);
+  },
+);
 
-longTest("a program passes if it exits with 0, and its output is reported in any case", async () => {
-  const good = await runProgram("bin/bazaar.mjs --version", 20_000);
-  assert.deepEqual([good.passed, good.failed], [1, 0]);
-  assert.match(good.report.join(), /\d+\.\d+\.\d+/);
-  const bad = await runProgram("bin/bazaar.mjs statsu", 20_000);
-  assert.deepEqual([bad.passed, bad.failed], [0, 1]);
-  assert.match(bad.report.join(), /Did you mean `status`/);
-});
+longTest(
+  "the test runner passes a program only if it exits with 0, and reports its output either way",
+  async () => {
+    const good = await runProgram("bin/bazaar.mjs --version", 20_000);
+    assert.deepEqual([good.passed, good.failed], [1, 0]);
+    assert.match(good.report.join(), /\d+\.\d+\.\d+/);
+    const bad = await runProgram("bin/bazaar.mjs statsu", 20_000);
+    assert.deepEqual([bad.passed, bad.failed], [0, 1]);
+    assert.match(bad.report.join(), /Did you mean `status`/);
+  },
+);

@@ -1,8 +1,8 @@
 /**
  * Runs test files in a child process and counts their results.
  *
- * Node's totals count a file without tests as one passed test, and do not count skipped suites. Here a file without
- * tests has failed, and skipped suites are listed.
+ * It does not use Node's own totals, which count a file without tests as one passed test, and ignore skipped suites.
+ * This runner fails a file without tests, and lists skipped suites.
  */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -18,16 +18,19 @@ export interface FileTally {
   readonly skipped: string[];
   /** Texts that describe the failures, including the output of the file. */
   readonly report: string[];
-  /** How long each file or program took. */
+  /** The duration of each test file or program in seconds, keyed by its name. */
   readonly seconds: Record<string, number>;
 }
 
 export const isCi = process.env.CI === "true";
 
-/** With CI=true, a skipped test has failed unless its reason names something that no installation provides. */
+/**
+ * The skip reasons that are acceptable with CI=true, because installing packages cannot fix them. Any other skip counts
+ * as a failure.
+ */
 const excusedSkip = /\b(root|Linux|git does not have)\b/;
 
-/** The number of lines that are shown of a failed file's output. */
+/** The report of a failed test file shows at most this many of the last lines of its output. */
 const outputLinesMax = 200;
 
 function describe(error: unknown): string {
@@ -41,14 +44,17 @@ const indent = (text: string): string => text.replace(/^/gm, "    ");
 
 const seedProperties = new URL("seed-properties.ts", import.meta.url).href;
 
-/** Node's arguments for a test file. */
+/** Returns the extra Node flags for a test file: one that uses fast-check preloads seed-properties.ts. */
 function argumentsFor(file: string): string[] {
   return readFileSync(file, "utf8").includes('"fast-check"') ? ["--import", seedProperties] : [];
 }
 
 const host = fileURLToPath(new URL("test-host.ts", import.meta.url));
 
-/** Run files in one process. When one of them has taken `limitMs`, the process is killed, and the file has failed. */
+/**
+ * Runs test files in one child process. If a file takes longer than `limitMs`, the process is killed, and that file
+ * fails.
+ */
 export async function runTestFiles(files: readonly string[], limitMs: number): Promise<FileTally> {
   const tally: FileTally = { passed: 0, failed: 0, skipped: [], report: [], seconds: {} };
   const isShared = files.length > 1;
@@ -90,7 +96,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
     } else if (type === "test:stdout" || type === "test:stderr") {
       output += data.message;
     } else if (type === "test:diagnostic" && data.message.startsWith("Error:")) {
-      // An error that came after its test had ended. The message names the test.
+      // Node reports an error that was thrown after its test ended as a diagnostic. The message names the test.
       output += `${data.message}\n`;
     } else if (type === "test:pass" || type === "test:fail") {
       const title = [...path.slice(0, data.nesting), data.name].slice(isShared ? 1 : 0).join(" › ");
@@ -128,7 +134,7 @@ export async function runTestFiles(files: readonly string[], limitMs: number): P
   return tally;
 }
 
-/** Run a program of this project, such as `test/fuzz/run.ts --seed 7`. It passes if it exits with 0. */
+/** Runs a program of this project, such as `test/fuzz/run.ts --seed 7`, as one test. It passes if it exits with 0. */
 export async function runProgram(command: string, limitMs: number): Promise<FileTally> {
   const limit = {
     cwd: root,
@@ -140,7 +146,7 @@ export async function runProgram(command: string, limitMs: number): Promise<File
   const { promise, resolve } = Promise.withResolvers<FileTally>();
   execFile(process.execPath, command.split(" "), limit, (error, stdout, stderr) => {
     const lines = `${stdout}${stderr}`.trimEnd().split("\n").slice(-outputLinesMax);
-    // The output is always reported, because it has results that a person compares with earlier ones.
+    // Report the output even on success, because it contains measurements that a person compares with earlier runs.
     const report = [`${error === null ? "✔" : "✖"} ${command}\n${indent(lines.join("\n"))}`];
     const failed = error === null ? 0 : 1;
     const seconds = { [command]: (performance.now() - beganMs) / 1_000 };

@@ -1,6 +1,6 @@
 /**
- * Runs the test files in its arguments one after another, each as a suite that is named by its path. Most files spend more
- * time on loading and compiling modules than on their tests, and in one process they do that once.
+ * Runs the test files given as arguments one after another in this process, each as a suite named after its path. Most
+ * files spend longer loading and compiling modules than running tests, and sharing a process pays that cost only once.
  */
 import "./seed-properties.ts";
 import { suite, test } from "node:test";
@@ -10,11 +10,13 @@ import { reuseStoreThreads } from "./reuse-store-threads.ts";
 
 if (byDepth(true, true, false)) reuseStoreThreads();
 
-// A test may wait for a timer that does not keep the process alive. Node allows for that only in the first file.
+// Keep the process alive, because a test may wait for an unref'd timer. Node's test runner does so only for the first
+// file.
 const keepAlive = setInterval(() => {}, 60_000);
 for (const file of process.argv.splice(2)) {
   suite(file, () => import(pathToFileURL(file).href));
-  // A suite cannot be awaited, but the test after it can. The next file must not be loaded earlier.
+  // Wait for this file's suite before loading the next file. A suite cannot be awaited, so await an empty test after
+  // it.
   await test("end of file", () => {});
 }
 clearInterval(keepAlive);

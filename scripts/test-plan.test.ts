@@ -5,8 +5,9 @@ import { test } from "node:test";
 import { root } from "./check.ts";
 import { groups, quickStages } from "./test-plan.ts";
 
-// CI runs at the standard depth, so it would not notice that such a file fails under `npm test`.
-test("every file in a quick group has at least one test that runs at the quick depth", () => {
+// A file with only long tests would fail `npm test` for having no tests. CI would not notice, because it runs the long
+// tests too.
+test("every test file that `npm test` runs has at least one test that is not reserved for the longer runs", () => {
   const quick = quickStages.flatMap((stage) => stage.groups);
   const empty = globSync("{src,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).filter((file) => {
     const text = readFileSync(join(root, file), "utf8");

@@ -1,20 +1,26 @@
-/** Which tests and programs there are, in which groups, and in which order they run. `test.ts` runs them. */
+/** Defines the groups of test files and test programs, and the sequence in which they run. `test.ts` runs them. */
 import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { root } from "./check.ts";
 
 export interface Group {
   readonly name: string;
-  /** Whether a test file belongs to this group. The first matching one of `groups` gets the file. */
+  /** Whether a test file belongs to this group. If several groups match, the first one in `groups` gets the file. */
   readonly matches: (file: string) => boolean;
-  /** When a file counts as hung, except under `npm run prove`: about three times what the slowest takes on a busy machine. */
+  /**
+   * The time after which a test file is killed as hung: about three times what the group's slowest file takes on a busy
+   * machine. `npm run prove` uses a longer limit.
+   */
   readonly limitMs: number;
 }
 
 export interface Stage {
   /** The names of groups whose files run concurrently. */
   readonly groups: readonly string[];
-  /** The number of concurrent files: more than processors if they mostly wait. The simulator uses all processors by itself. */
+  /**
+   * How many test processes run at once. It can exceed the number of processors if the tests mostly wait. The simulator
+   * uses all processors by itself.
+   */
   readonly concurrency: number;
 }
 
@@ -54,8 +60,9 @@ export const groups: readonly Group[] = [
     limitMs: 600_000,
   },
   group("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
-  // Cheaper tests cover the same ground as this group: readers.test.ts erases a customer too, and unit tests show that
-  // lists give way to orders. office.test.ts uses the screens of the record label's story.
+  // Only `npm run prove` runs this group, because cheaper tests cover the same ground. readers.test.ts also erases a
+  // customer, unit tests show that orders take priority over list queries, and office.test.ts visits the same screens
+  // as record-label.test.ts.
   group("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
   group("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 300_000),
   group("histories", /^test\/sim\/histories\./, 1_200_000),
@@ -68,13 +75,21 @@ export const groups: readonly Group[] = [
   group("processes", /./, 600_000),
 ];
 
-/** Signs that a test file changes or measures its whole process. */
+/**
+ * Matches the source of a test file that changes or measures its whole process, and so cannot share one with other
+ * files.
+ */
 const needsOwnProcess = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m;
 
-/** This many of the shorter files in test/ share a process. More would leave one process running alone at the end. */
+/**
+ * How many of the shorter test files in test/ share one process. With more, the last process would keep running long
+ * after the others.
+ */
 const filesPerProcess = 5;
 
-/** Divide a group's files among processes. Unit tests share one with the others of a folder such as `src/market`. */
+/**
+ * Divides a group's test files among processes. The unit tests of one folder, such as `src/market`, share a process.
+ */
 export function processesOf(group: string, files: readonly string[]): readonly (readonly string[])[] {
   const isByFolder = group === "long-unit" || quickStages.some((stage) => stage.groups.includes(group));
   let shorter = 0;
@@ -88,7 +103,7 @@ export function processesOf(group: string, files: readonly string[]): readonly (
   return [...Map.groupBy(files, keyOf).values()];
 }
 
-/** These stages run after the static checks. They need nothing but npm's packages. */
+/** The stages that `npm test` runs after the static checks. They need no programs besides npm packages. */
 export const quickStages: readonly Stage[] = [
   { groups: ["conformance", "cluster", "unit", "readme", "simulator"], concurrency: 3 },
 ];
@@ -108,8 +123,9 @@ const proofs = (...names: readonly string[]): readonly string[] =>
 const mutantParts = 4;
 
 /**
- * The programs that only `npm run prove` runs, in parts of at most 15 minutes. Each passes if its exit code is 0. They run
- * before the tests, and first those that measure time: a machine that is too busy for them shows it in minutes.
+ * Returns the test programs that only `npm run prove` runs, in groups of at most 15 minutes. Each passes if its exit
+ * code is 0. They run before the test files, and the timing-sensitive ones come first, so that an overloaded machine is
+ * noticed within minutes.
  */
 export function programs(tortureMinutes: number): Readonly<Record<string, readonly string[]>> {
   const mutants = Array.from({ length: mutantParts }, (_, i) => [
@@ -130,8 +146,8 @@ export function programs(tortureMinutes: number): Readonly<Record<string, readon
 }
 
 /**
- * The slowest files, which start first so that none of them runs alone at the end. Files that mostly wait alternate
- * with busy ones.
+ * The slowest test files, which start first so that none of them runs alone at the end. Files that mostly wait
+ * alternate with CPU-heavy ones.
  */
 export const slowestFiles: readonly string[] = [
   "test/cluster/cluster.test.ts",

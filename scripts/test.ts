@@ -11,7 +11,8 @@
  *     node scripts/test.ts --full           `npm run prove`: the long programs, then all groups at full depth; also with --only
  *     node scripts/test.ts --full --torture-minutes 60
  *
- * Tests see the depth in BAZAAR_TEST_DEPTH, and with --full a new seed in BAZAAR_TEST_SEED (test-seed.ts).
+ * Tests read how thorough to be (quick, standard or full) from BAZAAR_TEST_DEPTH. With --full, they also get a new
+ * random seed in BAZAAR_TEST_SEED (test-seed.ts).
  */
 import { randomInt } from "node:crypto";
 import { globSync } from "node:fs";
@@ -49,7 +50,7 @@ const { values, positionals } = parseArgs({
 /** The time limit of a test file or a program under `--full`. */
 const fullLimitMs = 4 * 60 * 60_000;
 
-/** Files that take at least this long are listed. */
+/** Test files that take at least this many seconds are listed as slow in the output. */
 const slowSeconds = 10;
 
 /** How many lines of each failure the summary repeats, for those who see only the end of the output. */
@@ -61,12 +62,12 @@ interface Row {
   readonly passed: number;
   readonly failed: number;
   readonly skipped: readonly string[];
-  /** The beginning of each failure's report. */
+  /** The first lines of each failure's report, which the final summary repeats. */
   readonly failures: readonly string[];
   readonly seconds: number;
 }
 
-/** One process: test files, or a program. */
+/** The work of one child process: either some test files, or one test program. */
 interface Job {
   readonly names: readonly string[];
   readonly group: string;
@@ -80,7 +81,10 @@ const testFiles = (names: readonly string[], group: string, limitMs: number): Jo
 
 const secondsSince = (then: number): number => (performance.now() - then) / 1_000;
 
-/** Run jobs concurrently. Returns a row for each group; its `seconds` end with its last job. */
+/**
+ * Runs jobs concurrently, and returns a result row for each test group. A row's `seconds` is the time until the group's
+ * last job ended.
+ */
 async function runJobs(jobs: readonly Job[], concurrency: number): Promise<readonly Row[]> {
   const started = performance.now();
   const rank = ({ names }: Job): number =>
@@ -124,7 +128,7 @@ async function runJobs(jobs: readonly Job[], concurrency: number): Promise<reado
   return rows;
 }
 
-/** All test files by the name of their group. */
+/** Returns all test files, keyed by the name of their test group. */
 function filesByGroup(): ReadonlyMap<string, readonly string[]> {
   const files = globSync("{src,lab,scripts,bench,test}/**/*.test.ts", { cwd: root }).sort();
   const groupOf = (file: string): Group | undefined => groups.find(({ matches }) => matches(file));
@@ -138,7 +142,7 @@ async function checkRow(): Promise<Row> {
   return { name: "check", files: 0, passed, failed, skipped: [], failures: [], seconds };
 }
 
-/** Print the table and the last line. Returns whether everything passed. */
+/** Prints the table of results and the final "N passed, N failed" line. Returns whether everything passed. */
 function summarize(rows: readonly Row[], seconds: number): boolean {
   const line = (name: string, ...cells: readonly (number | string)[]): string =>
     name.padEnd(17) + cells.map((cell) => String(cell).padStart(9)).join("");
@@ -176,7 +180,7 @@ if (unknownGroups.length > 0) {
 const selectedGroups = new Set(only ?? (all || full ? names : quickNames));
 // Test files and their child processes use the same Node and tools as under npm.
 Object.assign(process.env, environment, full && { BAZAAR_TEST_DEPTH: "full" });
-// The slow groups have no quick form.
+// The slow test groups cannot run at the "quick" depth, so selecting one raises the depth to "standard".
 const hasSlow = all || slowNames.some((name) => selectedGroups.has(name));
 process.env.BAZAAR_TEST_DEPTH ??= hasSlow ? "standard" : "quick";
 for (const name of Object.keys(process.env).filter(isOperatorsVariable)) delete process.env[name];

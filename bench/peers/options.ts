@@ -1,4 +1,4 @@
-/** The flags with which a peer is started. */
+/** The command-line flags of the peers: the SQLite and PostgreSQL servers that Bazaar is compared with. */
 import { parseArgs } from "node:util";
 import { itemCount, unitsPerItem } from "../workload.ts";
 
@@ -6,7 +6,9 @@ export const { values: options } = parseArgs({
   options: {
     items: { type: "string", default: `${itemCount}` },
     units: { type: "string", default: `${unitsPerItem}` },
-    /** The secret of the shop's key, which confirms holds and signs the buyers' tokens. Without it there are no holds. */
+    /**
+     * The secret of the shop's API key, which confirms holds and signs buyers' tokens. Without it, holds are disabled.
+     */
     secret: { type: "string" },
     /** SQLite only: a larger cache and fewer checkpoints than by default. */
     tuned: { type: "boolean", default: false },

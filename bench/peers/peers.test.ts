@@ -1,4 +1,7 @@
-/** Tests that the peers give the guarantees that make them comparable to Bazaar. Peers that are not installed are skipped. */
+/**
+ * Tests that the SQLite and PostgreSQL baselines give the guarantees that make them comparable to Bazaar. A baseline
+ * whose database is not installed is skipped.
+ */
 import assert from "node:assert/strict";
 import { chmodSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -34,7 +37,7 @@ for (const { name, isInstalled } of peers) {
       assert.equal(statuses.filter((status) => status === 409).length, 10);
       assert.equal(await quantityOf(1), 0);
 
-      // Two batches at once that need the same items in different orders.
+      // Send two concurrent batches that lock the same items in opposite order.
       const orders = Array.from({ length: 30 }, (_, i) => order(2 + (i % 2)));
       const batches = [orders, orders.toReversed()].map(async (some) => {
         const reply = await post("/orders/batch", { orders: some });

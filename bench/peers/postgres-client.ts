@@ -1,6 +1,6 @@
 /**
- * A client for PostgreSQL (protocol 3.0) with only what the benchmark needs: prepared statements, parameters and
- * results as text, and no password. It takes less processor time than a general client, which favours the peer.
+ * A minimal PostgreSQL client (protocol 3.0) for the benchmark: prepared statements, parameters and results as text,
+ * and no password. It uses less processor time than a general client, which favours PostgreSQL in the comparison.
  */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
@@ -32,7 +32,7 @@ function encodeExecution({ statement, values }: Execution): Buffer {
   const buffer = Buffer.alloc(1 + bindLength + 10);
   let at = buffer.write("B", 0, "latin1");
   at = buffer.writeInt32BE(bindLength, at);
-  // The unnamed portal; then the statement, and no parameter formats: all are text.
+  // Write an empty portal name, the statement's name, and zero format codes, which means that all parameters are text.
   at += 1 + buffer.write(statement, at + 1, "latin1") + 1 + 2;
   at = buffer.writeInt16BE(texts.length, at);
   for (const text of texts) {
@@ -40,10 +40,10 @@ function encodeExecution({ statement, values }: Execution): Buffer {
     buffer.writeInt32BE(text === null ? -1 : length, at);
     at += 4 + length;
   }
-  // No result formats: all are text.
+  // Zero result format codes: all result columns are text.
   at += 2;
   at += buffer.write("E", at, "latin1");
-  // The unnamed portal, and no limit of rows.
+  // Execute's body stays zeroed, which means the unnamed portal and no row limit.
   buffer.writeInt32BE(9, at);
   return buffer;
 }
@@ -60,7 +60,7 @@ function rowOf(payload: Buffer): Row {
   return row;
 }
 
-/** Runs one transaction at a time. */
+/** One connection to PostgreSQL. It runs one transaction at a time. */
 export class PostgresConnection {
   readonly #socket: Socket;
   #received: Buffer = Buffer.alloc(0);
@@ -73,7 +73,7 @@ export class PostgresConnection {
     this.#socket = socket;
     socket.setNoDelay(true);
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
-    // Without a listener, a connection that the server resets would end the process. "close" follows.
+    // Without an error listener, a connection reset would crash the process. The "close" handler reports the failure.
     socket.on("error", () => undefined);
     socket.on("close", () => this.#done.reject(new Error("PostgreSQL closed the connection")));
     // While no transaction runs, nobody awaits this promise, so its rejection must be handled here.
@@ -102,7 +102,7 @@ export class PostgresConnection {
     return await this.#send(Buffer.concat([...executions.map(encodeExecution), sync]));
   }
 
-  /** Run statements without parameters or results. */
+  /** Runs SQL statements that have no parameters, and discards their results. */
   async script(text: string): Promise<void> {
     await this.#send(encodeMessage("Q", text, zero));
   }
@@ -129,7 +129,7 @@ export class PostgresConnection {
   }
 
   #handle(type: string, payload: Buffer): void {
-    // Other message types are ignored: they only confirm what the results show.
+    // Other message types are mere acknowledgements or notices, and are ignored.
     switch (type) {
       case "R":
         if (payload.readInt32BE(0) !== 0) this.#error = new Error("PostgreSQL asks for a password");

@@ -1,9 +1,10 @@
 /**
- * The tables and statements of the PostgreSQL peer. Every request is one statement, so no lock waits for a round trip.
- * A refusal is stored under its idempotency key as a row without a name, so one look-up finds an order or a refusal.
+ * The tables and statements of the PostgreSQL baseline. Every request is one statement, so no lock is held across a
+ * round trip. A refused request is stored under its idempotency key as a row whose `name` is NULL, so a single look-up
+ * finds either the earlier order or the earlier refusal.
  */
 
-/** An update of a hot row needs free space on its page; otherwise it also has to update the index. */
+/** `items` has a fill factor of 50: without free space on its page, every stock update would also update the index. */
 export const tables = `
   CREATE TABLE items (id integer PRIMARY KEY, name text, price_minor integer, quantity integer CHECK (quantity >= 0))
     WITH (fillfactor = 50);
@@ -22,7 +23,7 @@ const isoTimeSql = (column: string): string =>
 const orderColumns = `number, item, quantity, name, price_minor, ${isoTimeSql("at")}, customer, hold`;
 const holdColumns = `id, item, quantity, name, price_minor, ${isoTimeSql("expires_at")}, customer`;
 
-/** Takes $2 units of item $1, unless an answer is already stored under the idempotency key. */
+/** Subtracts $2 units from the stock of item $1, unless an answer is already stored under the idempotency key. */
 const takeStockSql = `
   UPDATE items SET quantity = quantity - $2::integer
   WHERE id = $1::integer AND quantity >= $2::integer AND NOT EXISTS (SELECT FROM earlier)
@@ -54,7 +55,7 @@ export const statements = {
         $3::text, $4::text, name IS NOT NULL ${unlessReplayedSql}
       RETURNING ${holdColumns})
     ${newOrReplayedSql}`,
-  // The hold has the units already, so a confirmation does not wait for the item's row. `IS TRUE` keeps the
+  // The hold has already reserved the units, so a confirmation need not lock the item's row. `IS TRUE` keeps the
   // planner from searching the index of active holds instead of the primary key.
   confirm: `
     WITH earlier AS (SELECT ${orderColumns} FROM orders WHERE key = $2::text), ended AS (

@@ -1,4 +1,6 @@
-/** The servers of the PostgreSQL peer. They have the default settings, which sync every commit. */
+/**
+ * Starts the PostgreSQL servers that Bazaar is compared with. They use the default settings, which sync every commit.
+ */
 import { spawnSync } from "node:child_process";
 import { chownSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -19,7 +21,10 @@ export interface PostgresServers {
   close(): Promise<void>;
 }
 
-/** `hasStandby`: every commit also waits until a second server has synced it. */
+/**
+ * Starts a primary. With `hasStandby`, it also starts a standby, and every commit waits until the standby has synced
+ * it.
+ */
 export async function startPostgresServers(hasStandby: boolean): Promise<PostgresServers> {
   const programs = findPostgresPrograms();
   if (programs === undefined) throw new Error("PostgreSQL is not installed: apt-get install postgresql");
@@ -27,7 +32,7 @@ export async function startPostgresServers(hasStandby: boolean): Promise<Postgre
   const user = userForPostgres();
   if (user !== undefined) chownSync(directory.path, user.uid, user.gid);
   const execute = (command: string, ...words: readonly string[]): void => {
-    // initdb opens the directory in which it starts.
+    // initdb must be able to open its working directory, so the commands run in the temporary directory.
     const { status, error, stderr } = spawnSync(command, words, {
       ...user,
       cwd: directory.path,
@@ -66,7 +71,7 @@ export async function startPostgresServers(hasStandby: boolean): Promise<Postgre
     port,
     pids: Object.fromEntries([...servers].map(([name, { pid }]) => [name, pid])),
     close: async () => {
-      // A fast shutdown: open connections are closed.
+      // SIGINT requests PostgreSQL's "fast" shutdown, which closes open connections.
       for (const server of servers.values()) await server.stop("SIGINT");
       directory.remove();
     },

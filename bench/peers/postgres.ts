@@ -1,4 +1,7 @@
-/** PostgreSQL, alone or with a synchronous standby: one prepared statement for each request, and a pool of connections. */
+/**
+ * The PostgreSQL baseline: an HTTP server with a connection pool that runs one prepared statement per request. The
+ * database runs alone or with a synchronous standby.
+ */
 import { randomUUID } from "node:crypto";
 import { options } from "./options.ts";
 import { type Execution, PostgresConnection, PostgresPool, type Row } from "./postgres-client.ts";
@@ -25,7 +28,8 @@ const rows = stocks().map(
   ({ id, name, priceMinor, quantity }) => `(${id}, '${name}', ${priceMinor}, ${quantity})`,
 );
 await setupConnection.script(`INSERT INTO items VALUES ${rows.join(", ")}`);
-// Statistics of the empty tables would make the prepared statements scan them.
+// Analyze only `items`. If the planner knew that the other tables are empty, it would prepare full table scans for
+// them.
 await setupConnection.script("VACUUM ANALYZE items");
 setupConnection.close();
 const pool = new PostgresPool(
@@ -62,8 +66,9 @@ const isRowOf =
 const uniqueViolation = "C23505";
 
 /**
- * Of two simultaneous requests with one key, neither sees the other. The second then breaks the unique index, or finds
- * its hold ended. That request has had no effect, and sees the first one's result when it is retried.
+ * Runs a statement that has an idempotency key, and retries it once after a race. Two simultaneous requests with the
+ * same key do not see each other, so the second one violates the unique index, or finds its hold already ended. It has
+ * had no effect, and its retry returns the first request's result.
  */
 async function runIdempotent(
   keyed: Execution,
@@ -94,7 +99,7 @@ serve(
       const [result] = await pool.run([execution(line, at)]);
       return placedOrderJson(line, result, at);
     },
-    // One transaction, sent at once. All batches take their items in the same order, so that none deadlocks.
+    // The whole batch is one pipelined transaction. Its lines are sorted by item id, so that batches cannot deadlock.
     orders: async (lines) => {
       const at = new Date().toISOString();
       const sorted = [...lines.entries()].sort(([, a], [, b]) => a.id - b.id);

@@ -1,4 +1,4 @@
-/** The database servers: where they are installed, and how they run in a temporary directory. */
+/** Finds the installed database programs, and runs their servers in a temporary directory. */
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Tool } from "../../scripts/debian-tools.ts";
@@ -16,11 +16,14 @@ export const databaseTools: readonly Tool[] = [
 
 export interface DatabaseServer {
   readonly pid: number;
-  /** Sends the signal for an orderly end, and resolves when the server has exited. */
+  /** Sends the server's signal for a graceful shutdown, and resolves when the server has exited. */
   stop(signal: NodeJS.Signals): Promise<void>;
 }
 
-/** Start a server that runs in the directory until `stop`, or until this process ends. Its output is shown only if it fails. */
+/**
+ * Starts a server in the directory. It runs until `stop` is called or this process ends. Its output is shown only if it
+ * fails.
+ */
 export function startServer(
   directory: TemporaryDirectory,
   command: string,
@@ -56,7 +59,7 @@ export function startServer(
   };
 }
 
-/** Repeat until the server accepts connections. */
+/** Retries `connect` until the server accepts connections, or `withinMs` has passed. */
 export async function connectWithRetry<T>(connect: () => Promise<T>, withinMs = 20_000): Promise<T> {
   const started = performance.now();
   for (;;) {

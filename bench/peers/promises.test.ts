@@ -1,4 +1,7 @@
-/** Tests that the headline's peers give Bazaar's guarantees about idempotency keys, customers, holds and replication. */
+/**
+ * Tests that the SQLite and PostgreSQL baselines match Bazaar's guarantees about idempotency keys, customers, holds and
+ * replication.
+ */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { after, before, describe, test } from "node:test";
@@ -21,7 +24,9 @@ interface Answer {
   readonly isReplayed: boolean;
 }
 
-/** Starts the peer for the tests of a `describe`. */
+/**
+ * Runs a baseline server for the duration of the enclosing `describe`, and returns helpers that send requests to it.
+ */
 function peer(name: string, words: readonly string[]) {
   let server: Server;
   before(async () => {
@@ -47,7 +52,10 @@ function peer(name: string, words: readonly string[]) {
 const dataOf = ({ text }: Answer): Readonly<Record<string, unknown>> =>
   (JSON.parse(text) as { data: Record<string, unknown> }).data;
 
-/** Sends a request ten times at once and once more. Exactly one may be executed, and all get its answer. */
+/**
+ * Sends a request ten times concurrently, then once more. Asserts that exactly one is executed, and that all get the
+ * same answer.
+ */
 async function repeated(send: () => Promise<Answer>): Promise<Answer> {
   const answers = [...(await Promise.all(Array.from({ length: 10 }, send))), await send()];
   const [first, ...others] = answers.filter(({ isReplayed }) => !isReplayed);
@@ -72,7 +80,7 @@ function testKeyedOrders({ server, post, get, taken }: ReturnType<typeof peer>):
     assert.deepEqual([await taken(2), await taken(3)], [1, 0]);
   });
 
-  test("a customer's orders are found, newest first", async () => {
+  test("listing a customer's orders returns only that customer's accepted orders, newest first", async () => {
     const older = await post("/orders", "c", order(4, "cy"));
     await post("/orders", "d", order(4, "di"));
     await post("/orders", "e", order(4, "cy", unitsPerItem));
@@ -94,9 +102,9 @@ function testKeyedOrders({ server, post, get, taken }: ReturnType<typeof peer>):
   });
 }
 
-describe("SQLite", () => testKeyedOrders(peer("sqlite", ["--tuned"])));
+describe("the SQLite baseline", () => testKeyedOrders(peer("sqlite", ["--tuned"])));
 
-describe("PostgreSQL with a standby", { skip: !hasPostgres }, () => {
+describe("the PostgreSQL baseline with a synchronous standby", { skip: !hasPostgres }, () => {
   const postgres = peer("postgres", ["--standby", "--secret", secret]);
   const { server, post, taken } = postgres;
   const hold = (id: number, expiresIn = 600, quantity = 1): object => ({
@@ -105,7 +113,7 @@ describe("PostgreSQL with a standby", { skip: !hasPostgres }, () => {
   });
   const tokenOf = (customer: string): Promise<string> => signBuyerToken({ secret, customer });
 
-  test("a buyer gets one hold per idempotency key, and only the shop can confirm it, once", async () => {
+  test("a repeated hold request creates only one hold, which only the shop's API key can confirm, and only once", async () => {
     const [ann, bob] = [await tokenOf("ann"), await tokenOf("bob")];
     const held = dataOf(await repeated(() => post("/holds", "g", hold(6), ann)));
     assert.equal(held.customer, "ann");

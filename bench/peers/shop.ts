@@ -1,6 +1,7 @@
 /**
- * The HTTP side that the three peers share: `node:http` without a framework, which is the fastest that a Node service
- * can be. It is started by `fork`, tells its parent its address, and ends when the parent disconnects.
+ * The HTTP server that the SQLite and PostgreSQL baselines share. It uses `node:http` without a framework, the fastest
+ * option for a Node service. The benchmark starts it with `fork`. It sends its address to the parent process, and exits
+ * when the parent disconnects.
  */
 import { randomUUID } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -15,24 +16,24 @@ export interface Line {
   readonly quantity: number;
 }
 
-/** An order or a hold that is safe to repeat. */
+/** A request for an order or a hold, with the idempotency key that makes it safe to repeat. */
 export interface KeyedRequest extends Line {
   readonly key: string;
   readonly customer: string | null;
 }
 
 /**
- * The answer stored under an idempotency key: JSON, or `undefined` for a refusal. `reused` means that the key belongs
- * to another request.
+ * The result of a request with an idempotency key. `json` is the answer, or `undefined` for a refusal. `reused` means
+ * that the idempotency key was already used for a different request.
  */
 export type Outcome =
   | { readonly kind: "new" | "replayed"; readonly json: string | undefined }
   | { readonly kind: "reused" };
 
 export interface KeyedOrders {
-  /** Resolves when the order or its refusal is on disk, with the key. */
+  /** Places an order. Resolves when the order or its refusal is on disk, together with the idempotency key. */
   order(request: KeyedRequest): Promise<Outcome>;
-  /** The customer's newest orders, from an index. */
+  /** Returns the customer's newest orders as JSON texts, using an index. */
   ofCustomer(customer: string): Promise<readonly string[]>;
 }
 
@@ -44,13 +45,13 @@ export interface Holds {
 }
 
 /**
- * The operations of a peer. Each returns JSON text, or `undefined` if stock is insufficient or the item or order does
- * not exist.
+ * The operations that a baseline database must implement. Each returns JSON text, or `undefined` if stock is
+ * insufficient or the item or order does not exist.
  */
 export interface Shop {
   /** Resolves when the order is on disk. */
   order(line: Line): Promise<string | undefined>;
-  /** Each order is decided separately. Resolves when all are on disk. */
+  /** Places a batch of orders, each of which can succeed or fail on its own. Resolves when all are on disk. */
   orders(lines: readonly Line[]): Promise<readonly (string | undefined)[]>;
   item(id: number): Promise<string | undefined>;
   orderNumber(number: number): Promise<string | undefined>;
@@ -66,7 +67,7 @@ export interface Stock {
   readonly quantity: number;
 }
 
-/** The initial stock of a peer. */
+/** Returns the items with which a baseline database is filled at startup. */
 export function stocks(): readonly Stock[] {
   const quantity = Number(options.units);
   return Array.from({ length: Number(options.items) }, (_, i) => {
@@ -74,7 +75,7 @@ export function stocks(): readonly Stock[] {
   });
 }
 
-/** Formats an order as the JSON of a peer's reply. */
+/** Formats an order as JSON for the baseline server's reply. */
 export function orderJson(
   number: number,
   line: Line,
@@ -165,7 +166,7 @@ async function handleOrder(shop: Shop, request: IncomingMessage, response: Serve
 
 const holdSecondsMax = 900;
 
-/** Placing a hold requires a buyer's token, and confirming it requires the shop's key. */
+/** Handles the hold routes. Placing a hold requires a buyer's token, and confirming it requires the shop's API key. */
 async function handleHold(
   { holds }: Shop,
   request: IncomingMessage,
@@ -218,9 +219,9 @@ async function handle(shop: Shop, request: IncomingMessage, response: ServerResp
   );
 }
 
-/** Serves the shop over HTTP. `pids` lists the peer's other processes. */
+/** Serves the shop over HTTP. `pids` lists the database's processes, so that the benchmark can measure them too. */
 export function serve(shop: Shop, pids: StartedMessage["pids"] = {}): void {
-  // The parent has ended during the start. TemporaryDirectory stops the database server.
+  // The parent process exited while this one was starting. On exit, `TemporaryDirectory` stops the database server.
   if (!process.connected) process.exit();
   const server = createServer((request, response) => {
     handle(shop, request, response).catch((error: unknown) => {

@@ -1,7 +1,8 @@
 /**
- * SQLite in the process of the HTTP server. All orders that arrive in one turn of the event loop share a transaction,
- * and so one `fsync`: the fastest way to keep one copy. A refusal is stored under its idempotency key as a row of
- * `orders` without a name, so one look-up finds an order or a refusal.
+ * The SQLite baseline, which runs inside the HTTP server's process. All orders that arrive in one turn of the event
+ * loop share a transaction and one `fsync`, which is the fastest way to keep a single durable copy. A refused request
+ * is stored under its idempotency key as a row of `orders` whose `name` is NULL, so a single look-up finds either the
+ * earlier order or the earlier refusal.
  */
 import { join } from "node:path";
 import Database from "better-sqlite3";
@@ -32,7 +33,8 @@ database.pragma("journal_mode = WAL");
 // In WAL mode only FULL syncs every commit.
 database.pragma("synchronous = FULL");
 if (options.tuned) {
-  // Random keys and customers change pages all over the indexes. A checkpoint writes each page once, however often it changed.
+  // Checkpoint rarely: random idempotency keys and customers dirty pages all over the indexes, and a checkpoint writes
+  // each page only once, however often it changed.
   database.pragma("wal_autocheckpoint = 10000");
   database.pragma("cache_size = -262144");
 }
@@ -87,7 +89,7 @@ function placeOnce(request: KeyedRequest, at: string): Outcome {
 
 type Decide<Request, Reply> = (request: Request, at: string) => Reply;
 
-/** Decides all requests in one transaction. */
+/** Returns a function that runs `decide` for each of a list of requests, all in one transaction. */
 function inOneTransaction<Request, Reply>(
   decide: Decide<Request, Reply>,
 ): (requests: readonly Request[]) => Reply[] {
@@ -97,7 +99,7 @@ function inOneTransaction<Request, Reply>(
   });
 }
 
-/** Decides the requests of one turn of the event loop together. */
+/** Wraps `decide` so that all requests from one turn of the event loop are committed in one transaction. */
 function withGroupCommit<Request, Reply>(
   decide: Decide<Request, Reply>,
 ): (request: Request) => Promise<Reply> {

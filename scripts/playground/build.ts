@@ -10,7 +10,7 @@ import { bundleSimulation } from "./simulation-bundle.ts";
 
 export async function buildPlayground(file: string, mutant?: string): Promise<void> {
   const bundle = await bundleSimulation("lab/playground/engine/worker.ts", mutant);
-  // A link replays its run only on exactly the same code.
+  // The version includes a hash of the code, because a shared link can replay its run only on exactly the same code.
   const version = `${manifest.version}-${hash("sha256", bundle.script).slice(0, 8)}`;
   const html = await htmlOf({
     title: `Bazaar playground${mutant === undefined ? "" : ` with the deliberate bug ${mutant}`}`,

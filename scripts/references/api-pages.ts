@@ -1,4 +1,6 @@
-/** Generates the references of requests, objects and errors from the description that `GET /openapi.json` serves. */
+/**
+ * Generates the reference pages for requests, objects and errors from the OpenAPI description (`GET /openapi.json`).
+ */
 
 import { isDeepStrictEqual } from "node:util";
 import { errorKinds } from "../../src/api/http/feature-api.ts";
@@ -44,7 +46,7 @@ const errorsByReason = errorKinds(apis);
 
 const fieldTable = (schema: Schema): string => table(["field", "type", "meaning"], fieldRows(schema));
 
-/** The schemas that a union refers to, keyed by name. */
+/** Resolves the members of a `oneOf` union to their schemas, keyed by schema name. */
 function membersOf(union: Schema | undefined): ReadonlyMap<string, Schema> {
   const names = present(union?.oneOf, "a union").map(({ $ref = "" }) => schemaNameOf($ref));
   return new Map(names.map((name) => [name, present(components.schemas[name], name)]));
@@ -67,7 +69,7 @@ function describeContent(label: string, content: Content): Blocks {
   return [`**${label}:** ${what}${types && `; or ${types}`}.`, fieldTable(inner)];
 }
 
-/** Who may call each route, keyed by the route's heading. */
+/** The access rule of each route, keyed by method and path, such as "GET /stocks". */
 const permissionsByRoute = new Map<string, AccessRule>(
   apis.flatMap(({ routes }) =>
     routes.map(
@@ -90,10 +92,10 @@ function describeCallers({ keys, buyers, strangers }: AccessRule): string {
   return [scopes, ...(buyers ? ["buyers"] : []), ...strangerConditions[strangers]].join("; ");
 }
 
-/** Many reads take these parameters, so docs/api.md explains them once. */
+/** Query parameters that many read routes accept. docs/api.md explains them once, so the routes only link there. */
 const freshnessParameters = ["consistency", "atLeast"];
 
-/** Whether an error is listed with each route that returns it. Errors that any request may get are not. */
+/** Whether to list this error reason under each route that returns it. Errors that any request may get are left out. */
 const isRouteSpecificError = (reason: string): boolean =>
   errorsByReason.has(reason) &&
   (reason.endsWith("-not-found") || !commonErrors.some((kind) => kind.reason === reason));
@@ -150,7 +152,10 @@ function requestsPage(): Blocks {
   ];
 }
 
-/** Describes the fields that all changes have, and then the further fields of each kind. */
+/**
+ * Documents the change feed's entries: first the fields that all kinds of change share, then the extra fields of each
+ * kind.
+ */
 function describeChanges(): Blocks {
   const all = [...changeSchemas.values()].map((change) => fieldRows(change));
   const isCommon = ([field]: readonly string[]): boolean =>
@@ -175,7 +180,10 @@ function describeChanges(): Blocks {
   ];
 }
 
-/** Each key is an object that shares many fields with another object. Only that other object's table describes them. */
+/**
+ * Maps an object's schema name to a base object with which it shares many fields. The shared fields are described only
+ * in the base's table.
+ */
 const baseObjects: Readonly<Record<string, string>> = {
   Confirmation: "NewOrder",
   ItemChange: "NewItem",
@@ -186,7 +194,7 @@ const baseObjects: Readonly<Record<string, string>> = {
   ProductChange: "NewItem",
 };
 
-/** Describes an object's fields. A field that is identical in the object's base is only named. */
+/** Documents an object's fields. Fields that are identical in its entry of `baseObjects` are listed by name only. */
 function describeFields(name: string, schema: Schema): Blocks {
   const base = baseObjects[name];
   if (base === undefined) return [fieldTable(schema)];
@@ -204,7 +212,7 @@ function describeFields(name: string, schema: Schema): Blocks {
   ];
 }
 
-/** Groups the row of each top-level field with the rows of its nested fields. */
+/** Groups a schema's table rows by top-level field, so that nested fields stay with their parent. */
 const rowsByField = (schema: Schema) =>
   Map.groupBy(fieldRows(schema), ([path = ""]) => /\w+/.exec(path)?.[0]);
 

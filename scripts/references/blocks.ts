@@ -1,6 +1,9 @@
-/** Pieces of Markdown for the pages in docs/reference. */
+/** Helpers that format Markdown for the generated pages in docs/reference. */
 
-/** A page's title, then its headings, paragraphs and tables. Empty blocks are left out. */
+/**
+ * A page as a list of Markdown blocks: its title, then its headings, paragraphs and tables. Empty blocks are omitted
+ * from the page.
+ */
 export type Blocks = readonly string[];
 
 export const code = (text: string): string => `\`${text}\``;

@@ -5,13 +5,16 @@ import type { Flag } from "../../src/lib/command-line/flags.ts";
 import { config, data } from "../../src/lib/command-line/subcommand.ts";
 import { type Blocks, code, formatNumber, table, toMarkdown } from "./blocks.ts";
 
-/** Upper bounds above this value are not shown: they only guard against overflow. */
+/**
+ * A flag's maximum is omitted from the docs if it exceeds this value, because such a limit only guards against
+ * overflow.
+ */
 const shownBoundMax = 10_000_000;
 
 function flagRow([name, flag]: [string, Flag]): readonly string[] {
   const { placeholder, help, range, isRepeatable, defaultText } = flag;
   const value = defaultText ?? flag.default;
-  // If the default is not a plain value, the end of the help text describes it.
+  // If a flag's default is not a plain value, take it from the "(default: …)" at the end of its help text.
   const [, meaning = help, described = ""] = /^(.*) \(default:? (.*)\)$/.exec(help) ?? [];
   const plain = typeof value === "number" || typeof value === "string" ? code(String(value)) : undefined;
   const bounds =

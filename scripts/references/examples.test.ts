@@ -4,7 +4,10 @@ import { worldFor } from "../../src/processes/frontend/testing/fake-world.test-s
 import { apiPages } from "./api-pages.ts";
 import { anyText, examples } from "./examples.ts";
 
-/** Reduces a reply to the fields that its example shows. Lists keep all their elements. */
+/**
+ * Reduces a real reply to the fields that the documented example shows, so that the two can be compared. Lists keep all
+ * their elements.
+ */
 function excerptOf(reply: unknown, example: unknown): unknown {
   if (example === anyText && typeof reply === "string") return anyText;
   if (typeof reply !== "object" || reply === null || typeof example !== "object" || example === null)
@@ -15,7 +18,7 @@ function excerptOf(reply: unknown, example: unknown): unknown {
   );
 }
 
-test("each example request gets the reply that the reference shows", async (t) => {
+test("each example request in the API reference, sent to a new market, gets the documented reply", async (t) => {
   const world = await worldFor(t);
   let holdId = "";
   for (const { request, body, reply } of examples) {
@@ -30,7 +33,7 @@ test("each example request gets the reply that the reference shows", async (t) =
   }
 });
 
-test("the reference shows each example once", () => {
+test("the generated API reference contains each example request exactly once", () => {
   const blocks = apiPages()["requests.md"] ?? [];
   for (const { request } of examples)
     assert.equal(blocks.filter((block) => block.includes(`\n${request}\n`)).length, 1, request);

@@ -1,6 +1,9 @@
-/** The examples in the reference of requests. examples.test.ts sends them to a new market, and compares the replies. */
+/**
+ * The example requests and replies in docs/reference/requests.md. examples.test.ts sends the requests to a new market,
+ * and compares the replies.
+ */
 
-/** Stands for a text that differs from run to run, such as a random id. */
+/** A placeholder in an example reply for a string that differs from run to run, such as a random id. */
 export const anyText = "…";
 
 export interface Example {
@@ -17,7 +20,10 @@ const newHold: Example = {
   reply: { data: { id: anyText, status: "active", version: 1, totalMinor: 9800, expiresAt: anyText } },
 };
 
-/** Each example depends on the earlier ones. The reference shows the first example of each route. */
+/**
+ * The examples run in this sequence, and each depends on the earlier ones. The reference shows each route's first
+ * example.
+ */
 export const examples: readonly Example[] = [
   {
     request: "POST /stocks",
@@ -92,7 +98,10 @@ export const examples: readonly Example[] = [
 const formatJson = (value: object): string =>
   JSON.stringify(value, undefined, 1).replace(/,\n */g, ", ").replace(/\n */g, "");
 
-/** The code block with the example of a route such as `GET /stocks/{name}`. It is empty if the route has no example. */
+/**
+ * Returns the Markdown code block with the example of a route such as `GET /stocks/{name}`, or "" if the route has
+ * none.
+ */
 export function exampleBlock(route: string): string {
   const pattern = new RegExp(`^${route.replace(/\{\w+\}/, "[^/]+")}(\\?|$)`);
   const example = examples.find(({ request }) => pattern.test(request));

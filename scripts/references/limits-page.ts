@@ -1,4 +1,4 @@
-/** Generates the reference of limits. Each figure comes from the constant that the product enforces. */
+/** Generates docs/reference/limits.md. Each figure is read from the constant that Bazaar actually enforces. */
 
 import {
   batchLimits,
@@ -35,7 +35,9 @@ import { listsMax } from "../../src/protocol/reads/list-queue.ts";
 import { orderTimes } from "../../src/protocol/request-deadlines.ts";
 import { type Blocks, formatNumber, table } from "./blocks.ts";
 
-/** `beyond` is the HTTP status of the refusal, or says what else happens. */
+/**
+ * One row of the limits table. `beyond` says what happens when the limit is exceeded: an HTTP status, or a description.
+ */
 type Limit = readonly [what: string, limit: number | string, beyond: number | string];
 
 const formatBytes = (bytes: number): string =>
@@ -44,7 +46,10 @@ const formatSeconds = (ms: number): string => `${ms / 1_000} s`;
 const formatDays = (seconds: number): string =>
   (seconds / 86_400).toLocaleString("en", { style: "unit", unit: "day", unitDisplay: "long" });
 
-/** Converts an amount of work to parts. It rounds down, because the orders themselves take some of the work. */
+/**
+ * Converts a limit on a batch's work (its estimated cost to apply) into an approximate number of stock parts. It rounds
+ * down, because the orders themselves also count as work.
+ */
 const formatParts = (work: number): string =>
   `about ${formatNumber(Math.floor(work / workPerPart / 100_000) * 100_000)}`;
 

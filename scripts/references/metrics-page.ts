@@ -1,4 +1,4 @@
-/** Generates the reference of metrics from the descriptions that `GET /metrics` serves. */
+/** Generates docs/reference/metrics.md from the metric descriptions that `GET /metrics` serves. */
 
 import { featureMetrics } from "../../src/api/routes/index.ts";
 import { durationBounds } from "../../src/lib/duration-histogram.ts";
@@ -8,7 +8,7 @@ import { type Blocks, code, table, toMarkdown } from "./blocks.ts";
 
 type Role = ProcessMetrics["role"];
 
-/** The metrics that the page lists for each role. */
+/** The metrics that docs/reference/metrics.md lists for each process role. */
 export const documentedMetrics: Readonly<Record<Role, Families>> = {
   ...metricsByRole,
   frontend: { ...metricsByRole.frontend, ...featureMetrics },
@@ -21,7 +21,7 @@ const roleNames: Readonly<Record<Role, string>> = {
   supervisor: "supervisors",
 };
 
-/** A metric's heading names all processes that have the metric. */
+/** Returns the heading under which a metric is listed, which names all process roles that report it. */
 function headingOf(metric: string): string {
   const names = Object.entries(roleNames)
     .filter(([role]) => metric in documentedMetrics[role as Role])

@@ -1,7 +1,7 @@
-/** Describes the JSON Schemas of the API in words and tables. */
+/** Turns the API's JSON Schemas into phrases and table rows for the reference pages. */
 import { code, formatNumber, toMarkdown } from "./blocks.ts";
 
-/** The JSON Schema keywords that the references show. */
+/** The subset of JSON Schema that the reference pages use. */
 export interface Schema {
   readonly $ref?: string;
   readonly type?: string | readonly string[];

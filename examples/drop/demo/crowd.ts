@@ -1,10 +1,16 @@
-/** Simulated buyers, so that the queue has a length and the counter moves. They use the shop as a page does. */
+/**
+ * Simulated buyers for the demo, so that there is a queue and the stock counter moves. They send the same requests as
+ * the shop's web page.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { BazaarClient } from "bazaar";
 
 const hesitate = (): Promise<void> => sleep(2_000 + 10_000 * Math.random());
 
-/** Joins the queue, and holds any size. Two in three buyers pay at the Stripe stand-in, and the others release their hold. */
+/**
+ * Simulates one buyer, who waits in the queue and then holds a random shoe size. Two in three buyers pay at the mock
+ * Stripe server, and the others release their hold.
+ */
 export async function simulateBuyer(shopUrl: string): Promise<void> {
   const [cookie = ""] = (await fetch(shopUrl)).headers.getSetCookie().map((line) => line.split(";")[0]);
   const askShop = (method: string, path: string) =>

@@ -1,4 +1,4 @@
-/** The pages of the Stripe stand-in: one where a buyer pays, and one that lists the payments. */
+/** The HTML pages of the mock Stripe server: one where a buyer pays, and one that lists the payments. */
 import { formatMoney } from "../shop/currency.ts";
 import { balanceOf, isComplete, type Session, totalOf } from "./stand-in-session.ts";
 

@@ -1,9 +1,12 @@
-/** A Checkout Session of the stand-in, and its forms in Stripe's API. */
+/** The mock Stripe server's record of a Checkout Session, and its conversions from and to Stripe's API objects. */
 
 export interface Callback {
   /** The serialised event, with the session as it was when the event occurred. */
   readonly payload: string;
-  /** Deliveries that were begun, and those that the shop has accepted. */
+  /**
+   * `sent` counts the deliveries of this callback that have started, and `accepted` those that the shop answered with
+   * 2xx.
+   */
   sent: number;
   accepted: number;
 }
@@ -18,7 +21,7 @@ export interface Refund {
 
 export interface Session {
   readonly id: string;
-  /** The id of its PaymentIntent. */
+  /** The id of the session's PaymentIntent. */
   readonly payment: string;
   readonly title: string;
   readonly subtotal: number;
@@ -33,7 +36,7 @@ export interface Session {
   readonly expiresAtMs: number;
   readonly callbacks: Callback[];
   readonly refunds: Refund[];
-  /** The initial status of the next refund. */
+  /** The status that the next refund starts with, or "refused" to make the refund request fail. */
   nextRefund: Refund["status"] | "refused";
   discount: number;
   recipient?: object;
@@ -47,7 +50,7 @@ export const isComplete = ({ state }: Session): boolean => state !== "open" && s
 const amountReceived = (session: Session): number =>
   session.state === "paid" || session.state === "refunded" ? totalOf(session) : 0;
 
-/** What was received, less the refunds that have not failed. The stand-in takes no fees. */
+/** Returns the money received for these sessions, minus the refunds that have not failed. The mock charges no fees. */
 export function balanceOf(sessions: readonly Session[]): number {
   const refunds = sessions.flatMap((one) => one.refunds).filter(({ status }) => status !== "failed");
   return (
@@ -56,7 +59,9 @@ export function balanceOf(sessions: readonly Session[]): number {
   );
 }
 
-/** Reads the parameters of `POST /v1/checkout/sessions`. Throws if one is missing or out of range. */
+/**
+ * Creates a session from the form fields of `POST /v1/checkout/sessions`. Throws if a field is missing or out of range.
+ */
 export function sessionOf(form: URLSearchParams, id: string, payment: string): Session {
   const field = (name: string): string => {
     const value = form.get(name);
@@ -103,7 +108,7 @@ export function sessionOf(form: URLSearchParams, id: string, payment: string): S
   };
 }
 
-/** A refund changes neither the session nor the status of its PaymentIntent. */
+/** Maps a session's state to its PaymentIntent's status. As at Stripe, a refunded payment is still "succeeded". */
 const intentStatus = {
   processing: "processing",
   failed: "requires_payment_method",

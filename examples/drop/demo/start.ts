@@ -1,4 +1,7 @@
-/** `npm run drop`: starts a new market with a sale, the stand-in for Stripe, and the shop. Ctrl-C removes all of it. */
+/**
+ * `npm run drop`: starts a new market with a sale, a mock Stripe server, and the example shop. Ctrl-C stops them all,
+ * and deletes their data.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -26,7 +29,8 @@ function startProgram(
   variables: object,
   isQuiet = false,
 ): Promise<string> {
-  // The settings of another market, such as its archive, must not reach this one.
+  // Drop the BAZAAR_* variables: they may configure another market, such as its backup archive, and must not affect the
+  // demo.
   const inherited = Object.entries(process.env).filter(([variable]) => !variable.startsWith("BAZAAR_"));
   const child = spawn(process.execPath, [...process.execArgv, ...words], {
     env: { ...Object.fromEntries(inherited), ...variables },

@@ -1,6 +1,7 @@
 /**
- * Stands in for Stripe on this machine: the calls that the shop makes, a payment page, and signed callbacks. It
- * does what Stripe may do on a bad day: it sends every callback twice at once, and on request again in reverse order.
+ * A local mock of Stripe, with the API calls that the shop makes, a payment page, and signed callbacks (webhooks). It
+ * imitates Stripe's worst-case delivery: it sends every callback twice at once, and on request repeats them in reverse
+ * order.
  */
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
@@ -32,7 +33,7 @@ const answerWithinMs = 10_000;
 /** Stripe's minimum charge in dollars and in euros. */
 const minimumMinor = 50;
 
-/** The percentages that promotion codes take off the goods. */
+/** Each promotion code, with the percentage that it takes off the price of the goods. */
 const promotions = new Map([
   ["TEN", 10],
   ["FREE", 100],
@@ -56,11 +57,13 @@ export class StripeStandIn {
   readonly secretKey = newId("sk_test");
   readonly webhookSecret = newId("whsec");
   readonly sessions = new Map<string, Session>();
-  /** Callbacks wait for this promise. */
+  /** Callbacks are delivered only after this promise resolves. Tests replace it to delay them. */
   delay: Promise<unknown> = Promise.resolve();
-  /** The first replies to refunds, by idempotency key. Stripe may forget them after a day. */
+  /** The stored replies to refund requests, by idempotency key. The real Stripe may forget them after a day. */
   readonly replies = new Map<unknown, Reply>();
-  /** Sees the method and path of each request, and says whether it gets a 429. */
+  /**
+   * Decides from a request's method and path whether to answer it with 429. Tests replace it to simulate a rate limit.
+   */
   isThrottled: (request: string) => boolean = () => false;
   readonly #callbackUrl: string;
   readonly #server: Server;
@@ -74,7 +77,7 @@ export class StripeStandIn {
     });
   }
 
-  /** Listens on a free port of the loopback address. */
+  /** Starts the mock server on a free loopback port. */
   static async start(callbackUrl: string): Promise<StripeStandIn> {
     const standIn = new StripeStandIn(callbackUrl);
     await once(standIn.#server.listen(0, "127.0.0.1"), "listening");
@@ -165,7 +168,7 @@ export class StripeStandIn {
     return json(refund);
   }
 
-  /** Ends the pending refunds of a payment, as the buyer's bank would. */
+  /** Moves all pending refunds of a payment to the final `status`, as the buyer's bank would, and notifies the shop. */
   endRefunds(session: Session, status: Refund["status"]): void {
     for (const refund of session.refunds.filter((one) => one.status === "pending")) {
       refund.status = status;
@@ -205,7 +208,7 @@ export class StripeStandIn {
     void this.#deliver(callback);
   }
 
-  /** Tries until the shop answers with 2xx. */
+  /** Posts a callback to the shop, and retries until the shop answers with 2xx. */
   async #deliver(callback: Callback): Promise<void> {
     const { payload } = callback;
     callback.sent++;

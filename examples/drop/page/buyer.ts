@@ -1,6 +1,7 @@
 /**
- * What a buyer has, and can do. The market knows the basket, the order and the place on the waiting list, so a reload
- * or a second tab shows the same. Only the queue's ticket is kept in the browser.
+ * The buyer's state and actions in the shop's web page. The basket (a hold), the order and the waiting-list entry are
+ * read from the market, so a reload or a second tab shows the same state. Only the queue ticket is stored in the
+ * browser.
  */
 import {
   BazaarClient,
@@ -23,7 +24,7 @@ interface Session {
 
 export interface State {
   readonly stock: readonly LiveItem[];
-  /** The queue's last reply, and when it came. */
+  /** The latest reply from the sale's queue, and the time `at` which it arrived. */
   readonly queue?: (QueueReply & { readonly at: number }) | undefined;
   readonly entry?: WaitingListEntry | undefined;
   readonly hold?: Hold | undefined;
@@ -48,7 +49,7 @@ const refusalTexts: Readonly<Record<string, string>> = {
   "item-available": "This size has just come back.",
 };
 
-/** Throws a refusal as a message for the buyer. */
+/** If the market refused a request, throws an error whose message can be shown to the buyer. */
 function throwIfRefused(result: {
   readonly kind: string;
   readonly reason?: string;
@@ -59,7 +60,7 @@ function throwIfRefused(result: {
 
 export type Buyer = Awaited<ReturnType<typeof connect>>;
 
-/** `show` is called with each change of the state. */
+/** Signs the buyer in, loads the sale, and returns the buyer's actions. Calls `show` whenever the state changes. */
 export async function connect(show: (change: Partial<State>) => void) {
   const session = await signIn();
   // The market answers only pages of the shop's own origin, and `localhost` is a different origin from `127.0.0.1`.
@@ -76,7 +77,7 @@ export async function connect(show: (change: Partial<State>) => void) {
   async function followStock(): Promise<void> {
     for await (const { items } of market.liveStock({ product })) show({ stock: items });
   }
-  // Without the stream the page has no counter, but still sells.
+  // If the live stock stream fails, the page shows no stock counter, but buying still works.
   followStock().catch(console.warn);
 
   const ticketKey = `ticket ${sale.seedHash} ${session.customer}`;
@@ -107,7 +108,10 @@ export async function connect(show: (change: Partial<State>) => void) {
   let refreshes = 0;
   let isExpecting = false;
 
-  /** An entry becomes a hold, and a hold an order. Reading them in this order cannot miss all three. */
+  /**
+   * Reloads the buyer's waiting-list entry, hold and order. An entry turns into a hold, and a hold into an order, so
+   * reading them in this sequence cannot miss all three.
+   */
   async function refresh(): Promise<void> {
     const number = ++refreshes;
     const [entry] = (await market.waitingList()).entries;
@@ -138,7 +142,7 @@ export async function connect(show: (change: Partial<State>) => void) {
     sizes,
     opensAt: Date.parse(sale.opensAt),
     hasTicket: ticket() !== undefined,
-    /** The time of the shop's server, because a phone's clock may be wrong. */
+    /** Returns the current time by the clock of the shop's server, because the buyer's own clock may be wrong. */
     now,
     joinQueue,
     reserve: (name: string) =>

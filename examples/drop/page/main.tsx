@@ -4,7 +4,9 @@ import { formatMoney } from "../shop/currency.ts";
 import { connect, type State } from "./buyer.ts";
 import { type Action, stepOf } from "./step.ts";
 
-/** The texts to show, keyed by the outcome with which the shop's server sends a buyer back from the payment. */
+/**
+ * The messages for a buyer who returns from the payment page, keyed by the URL fragment that the shop's server sets.
+ */
 const outcomeTexts = new Map([
   ["#refunded", "This payment could not buy a pair, so we have refunded it."],
   ["#refund-pending", "This payment could not buy a pair. Your refund has begun, and can take some days."],
@@ -34,7 +36,7 @@ const buyer = await connect((change) => {
   render(<p role="alert">The shop cannot open: {error.message}</p>, document.body);
   throw error;
 });
-// If a bank debit began in time, its basket is still held or has become an order.
+// If the buyer still has a hold or an order, the bank debit began in time, so the "basket ended" notice is wrong.
 if (outcome === "#pending" && (state.hold ?? state.order) !== undefined) notice = undefined;
 
 async function perform({ label, question, run, done }: Action): Promise<void> {

@@ -4,7 +4,7 @@ import type { Buyer, State } from "./buyer.ts";
 
 export interface Action {
   readonly label: string;
-  /** What the buyer must confirm first. */
+  /** If set, the buyer must confirm this question before the action runs. */
   readonly question?: string;
   readonly run: () => Promise<void>;
   /** The message to show when the action has succeeded. */
@@ -14,7 +14,7 @@ export interface Action {
 export interface Step {
   readonly title: string;
   readonly text: string;
-  /** A large figure beside the title: a time or a place. */
+  /** A value shown in large type beside the title: a countdown, or the buyer's place in the queue. */
   readonly figure?: string;
   /** A text that is shown in place of the buttons. */
   readonly hint?: string;
@@ -22,7 +22,7 @@ export interface Step {
   readonly secondary?: Action;
 }
 
-/** The longest duration of a basket. Only a hold that waits for a bank debit lasts longer. */
+/** An ordinary basket never lasts longer than this. A hold that does must be waiting for a bank debit. */
 const basketMsMax = 86_400_000;
 
 /** Formats a duration as `4:05` or `12:04:05`. */
@@ -51,7 +51,9 @@ function orderStep(buyer: Buyer, order: Order): Step {
   };
 }
 
-/** The step of a buyer who has an order, a basket or a place on the waiting list. */
+/**
+ * Returns what to show a buyer who has an order, a basket or a place on the waiting list, and otherwise `undefined`.
+ */
 function purchaseStep(buyer: Buyer, { order, hold, entry }: State): Step | undefined {
   if (order !== undefined) return orderStep(buyer, order);
   if (hold !== undefined) {
@@ -79,7 +81,7 @@ function purchaseStep(buyer: Buyer, { order, hold, entry }: State): Step | undef
   };
 }
 
-/** `chosen`: the name of the item whose size is selected. */
+/** Returns the text and buttons to show the buyer now. `chosen` is the item name of the selected shoe size. */
 export function stepOf(buyer: Buyer, state: State, chosen: string | undefined): Step {
   const own = purchaseStep(buyer, state);
   if (own !== undefined) return own;

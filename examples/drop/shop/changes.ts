@@ -1,6 +1,7 @@
 /**
- * Mails, refunds and the end of payment pages follow from the market's changes. So they happen whoever caused the change,
- * and also if the shop was down then. After a crash the last changes are handled again.
+ * Follows the market's change feed to send mails, make refunds and expire payment pages. These therefore happen no
+ * matter who made the change, even if the shop's server was down at the time. After a crash, the last changes are
+ * handled again.
  */
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -13,11 +14,16 @@ import { settings } from "./settings.ts";
 
 const repeatAfterMs = 2_000;
 
-/** A placeholder for your mail service. Give it the change's `id` as its idempotency key. */
+/**
+ * A placeholder for your mail service. Pass the `id` of the change being handled to that service as an idempotency key.
+ */
 const mail = (customer: string | undefined, text: string): void =>
   console.log(`mail to ${customer}: ${text}`);
 
-/** Refunds what is due to the buyer. */
+/**
+ * Refunds whatever the buyer has overpaid for an order, and returns its purchase. Logs an error if its payment is
+ * unknown.
+ */
 async function reconcile(market: BazaarClient, number: number, event: string): Promise<Purchase | undefined> {
   const purchase = await purchaseOf(market, number);
   if (purchase === undefined)
@@ -78,7 +84,7 @@ async function handle(market: BazaarClient, change: Change): Promise<void> {
       await reconcile(market, change.refund.number, "has a refund");
       break;
     case "change-carried":
-      // The shop may have missed the original order. Stripe knows whether it was paid.
+      // This order was carried over by a restore, and the shop may never have seen it. Ask Stripe whether it was paid.
       if (change.original.fulfillment === undefined)
         await reconcile(market, change.original.number, "was restored");
       break;
@@ -95,8 +101,8 @@ async function handle(market: BazaarClient, change: Change): Promise<void> {
 export async function followChanges(market: BazaarClient): Promise<never> {
   const file = settings.positionFile;
   let after = await readFile(file, "utf8").catch(() => "0");
-  // Handled changes are remembered. If a page of changes began again after each 429, it might never get through
-  // Stripe's rate limit.
+  // Skip the changes that were already handled when a page of changes is retried. Starting over after each 429 might
+  // never get through Stripe's rate limit.
   const handled = new Set<string>();
   for (;;) {
     try {

@@ -1,4 +1,6 @@
-/** Opens the pages of Stripe Checkout. Each session names the hold or the order for which it collects. */
+/**
+ * Creates Stripe Checkout sessions (payment pages). Each session's metadata names the hold or order that it pays for.
+ */
 import type { Hold, Order } from "bazaar";
 import type Stripe from "stripe";
 import { stripeCurrency } from "./currency.ts";
@@ -6,21 +8,24 @@ import { rememberSession } from "./open-sessions.ts";
 import { settings } from "./settings.ts";
 import { isPermanentError, stripe } from "./stripe.ts";
 
-/** Stripe's shortest session has 30 minutes, so it outlasts the hold. An extra minute allows for a clock that is behind. */
+/**
+ * Stripe's minimum session lifetime is 30 minutes, longer than the hold. One extra minute allows for a slow local
+ * clock.
+ */
 const sessionSeconds = 31 * 60;
 
 const shippingMinor = 490;
 const freeShippingFromMinor = 20_000;
 
 /**
- * Opens a session. Returns `undefined` if the amount is below Stripe's minimum, which depends on the account's currency
- * and on exchange rates.
+ * Creates a Checkout session, and returns its URL. Returns `undefined` if the amount is below Stripe's minimum charge,
+ * which depends on the account's currency and on exchange rates.
  */
 async function openSession(details: Stripe.Checkout.SessionCreateParams): Promise<string | undefined> {
   try {
     const session = await stripe.checkout.sessions.create({
       mode: "payment",
-      // The amounts must be in the market's currency.
+      // Keep Stripe from converting prices, because the amounts must be in the market's currency.
       adaptive_pricing: { enabled: false },
       expires_at: Math.floor(Date.now() / 1_000) + sessionSeconds,
       success_url: `${settings.shopUrl}/return?session={CHECKOUT_SESSION_ID}`,
@@ -35,7 +40,10 @@ async function openSession(details: Stripe.Checkout.SessionCreateParams): Promis
   }
 }
 
-/** Returns the address of the page on which the buyer pays for this hold, unless it costs too little. */
+/**
+ * Returns the URL of the page on which the buyer pays for this hold, or `undefined` if the amount is below Stripe's
+ * minimum.
+ */
 export async function startCheckout(hold: Hold): Promise<string | undefined> {
   const currency = stripeCurrency(hold.currency);
   const amount = hold.totalMinor < freeShippingFromMinor ? shippingMinor : 0;
@@ -60,12 +68,12 @@ export async function startCheckout(hold: Hold): Promise<string | undefined> {
 }
 
 /**
- * Returns the address of the page on which the buyer pays the price difference of an exchange. `first` is the order
- * with which the purchase began.
+ * Returns the URL of the page on which the buyer pays the price difference of an exchange. `first` is the original
+ * order, before any exchanges.
  */
 export async function startExchangeCheckout(first: Order, amount: number): Promise<string | undefined> {
   const name = `Exchange for order ${first.number}`;
-  // After a restore, an order number may belong to a different order, but a reference cannot.
+  // Identify the order by its reference, because after a restore from backup its number may belong to another order.
   const metadata = { differenceOf: first.reference ?? "" };
   return await openSession({
     line_items: [

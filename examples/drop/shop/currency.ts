@@ -3,10 +3,13 @@
 const zeroDecimalCurrencies = "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF".split(" ");
 const threeDecimalCurrencies = "BHD IQD JOD KWD LYD OMR TND".split(" ");
 
-/** Stripe counts ISK and UGX in hundredths, and MGA in whole units, so it would charge 14,900 ISK as 149. */
+/**
+ * Currencies whose unit at Stripe differs from ISO 4217: Stripe counts ISK and UGX in hundredths, and MGA in whole
+ * units. It would charge 14,900 ISK as 149.
+ */
 const mismatchedUnitCurrencies = ["ISK", "UGX", "MGA"];
 
-/** Stripe's code for a currency. Throws unless its amounts are known to mean the same there. */
+/** Returns Stripe's code for a currency. Throws if Stripe may count that currency in a different unit than Bazaar. */
 export function stripeCurrency(currency: string): string {
   if (mismatchedUnitCurrencies.includes(currency) || threeDecimalCurrencies.includes(currency))
     throw new Error(

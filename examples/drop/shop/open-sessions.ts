@@ -1,6 +1,7 @@
 /**
- * Expires payment pages that are no longer needed. Stripe cannot find a session by its metadata, so this process remembers
- * those that are open. Nothing waits for this work: a payment on a page that stayed open is settled as a late one.
+ * Expires Stripe payment pages that are no longer needed. Stripe cannot search sessions by metadata, so this process
+ * remembers the open ones. Expiry runs in the background, and may fail: a payment on a page that stayed open is then
+ * handled as a late payment.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type Stripe from "stripe";
@@ -10,9 +11,13 @@ type Session = Stripe.Checkout.Session;
 
 const retryPausesMs = [1_000, 4_000, 15_000, 60_000];
 
-/** The ids of open sessions, keyed by what they collect for: a hold's id, or the reference of an exchanged order. */
+/**
+ * The ids of open Checkout sessions, keyed by what they pay for: a hold's id, or the reference of an exchanged order.
+ */
 const sessions = new Map<string, Set<string>>();
-/** Requests are sent one at a time, which leaves most of Stripe's rate limit to payments and refunds. */
+/**
+ * Sends this file's Stripe requests one at a time, which leaves most of Stripe's rate limit to payments and refunds.
+ */
 let queue = Promise.resolve();
 
 const purposeOf = ({ metadata }: Session): string => metadata?.hold ?? metadata?.differenceOf ?? "";
@@ -29,7 +34,7 @@ export function forgetSession(session: Session): void {
   if (ids?.delete(session.id) && ids.size === 0) sessions.delete(purposeOf(session));
 }
 
-/** Finds the sessions that were opened before this process started. */
+/** Loads from Stripe the open sessions that were created before this process started. */
 export function loadSessions(): void {
   enqueue(async () => {
     for await (const session of stripe.checkout.sessions.list({ status: "open", limit: 100 }))
@@ -37,7 +42,7 @@ export function loadSessions(): void {
   });
 }
 
-/** `purpose` is a hold's id, or the reference of an exchanged order. */
+/** Expires all open Checkout sessions that pay for `purpose`: a hold's id, or the reference of an exchanged order. */
 export function expireSessions(purpose: string): void {
   enqueue(async () => {
     for (const id of [...(sessions.get(purpose) ?? [])]) {

@@ -1,6 +1,7 @@
 /**
- * Payments through Stripe Checkout. Each ends as one order or one refund. Nothing is stored here: the session names its
- * hold, and the order names its payment. So every function may run again, in any order, in any process.
+ * Settles payments made through Stripe Checkout. Each payment ends as exactly one order or one refund. This module
+ * stores nothing: the Stripe session records its hold, and the order records its payment. So every function is safe to
+ * run again, in any sequence and in any process.
  */
 import type { Adjustment, BazaarClient, Order, Payment } from "bazaar";
 import type Stripe from "stripe";
@@ -11,17 +12,20 @@ import { settings } from "./settings.ts";
 import { stripe } from "./stripe.ts";
 
 /**
- * `cancelled` means that the payment's order was cancelled later, and changes.ts refunds it. `gone` means that there is
- * no order and no payment.
+ * The result of settling a payment. `cancelled`: the payment bought an order that was later cancelled, and changes.ts
+ * refunds it. `gone`: no order was placed, and nothing was charged.
  */
 export type Outcome = "unpaid" | "pending" | "failed" | "ordered" | "cancelled" | "gone" | RefundOutcome;
 
 type Session = Stripe.Checkout.Session;
 
-/** A bank debit takes days. The market must allow such a hold, with `--longest-hold`. */
+/** How long a hold is extended for a bank debit, which takes days. The market's `--longest-hold` must allow this. */
 const debitSeconds = 13 * 86_400;
 
-/** Handles a callback. Returns `false` if it is not signed by Stripe, and throws if Stripe must repeat it. */
+/**
+ * Handles a webhook from Stripe. Returns `false` if the signature is invalid. Throws on failure, so that Stripe sends
+ * it again.
+ */
 export async function receiveCallback(
   market: BazaarClient,
   body: Buffer,
@@ -48,7 +52,10 @@ export async function receiveCallback(
   return true;
 }
 
-/** Acts on the session's current state, because the state in a callback may be days old. */
+/**
+ * Settles a Checkout session. It fetches the session's current state from Stripe, because a webhook's copy may be days
+ * old.
+ */
 export async function settle(market: BazaarClient, sessionId: string): Promise<Outcome> {
   const session = await stripe.checkout.sessions.retrieve(sessionId, { expand: ["payment_intent"] });
   const payment = session.payment_intent as Stripe.PaymentIntent | null;
@@ -68,7 +75,7 @@ export async function settle(market: BazaarClient, sessionId: string): Promise<O
     await market.releaseHold(hold);
     return "failed";
   }
-  // If the extension is refused, the payment will be settled as a late payment.
+  // If the market refuses to extend the hold, the debit will be handled as a late payment when its money arrives.
   await market.extendHold(hold, debitSeconds, `await-${payment.id}`);
   return "pending";
 }
@@ -109,7 +116,10 @@ function addressOf(session: Session): string {
   );
 }
 
-/** The order that a payment has bought. The filter also finds the references of holds, which buyers choose. */
+/**
+ * Finds the order that a payment bought. The results are checked again, because the market's `reference` filter also
+ * matches the references of holds, which buyers can choose.
+ */
 async function orderOf(market: BazaarClient, reference: string): Promise<Order | undefined> {
   const { orders } = await market.orders({ reference });
   return orders.find((order) => order.reference === reference && order.exchange === undefined);
@@ -117,7 +127,8 @@ async function orderOf(market: BazaarClient, reference: string): Promise<Order |
 
 async function orderOrRefund(market: BazaarClient, hold: string, paid: Required<Payment>): Promise<Outcome> {
   const { reference, grandTotalMinor } = paid;
-  // A session stays `paid` after a refund, which may come from Stripe's dashboard, or from before a restore.
+  // Look for earlier refunds, because a session stays `paid` after one. They may have been made in Stripe's dashboard,
+  // or before the market was restored from a backup.
   const earlier = grandTotalMinor === 0 ? [] : await refundsOf(reference);
   if (earlier[0] !== undefined && (await orderOf(market, reference)) === undefined) {
     if (sumOf(earlier) >= grandTotalMinor) return outcomeOf(earlier[0]);
@@ -129,7 +140,10 @@ async function orderOrRefund(market: BazaarClient, hold: string, paid: Required<
   return grandTotalMinor === 0 ? "gone" : await refund(reference, grandTotalMinor, 0, settled.cause);
 }
 
-/** Notes the state of an exchange's payment in the first order. If the payment was not due, changes.ts then refunds it. */
+/**
+ * Records the state of a payment for an exchange's price difference in the original order's metadata. If that payment
+ * was not owed, changes.ts then refunds it.
+ */
 async function recordDifference(
   market: BazaarClient,
   reference: string,

@@ -1,21 +1,23 @@
 /**
- * The money of a purchase: an order, and the orders for which it was exchanged. The market says what the shop may keep,
- * and Stripe says what the shop has received. Refunding the excess pays each refund once, however often a change is
- * handled.
+ * Reconciles the money of a purchase: an original order, plus any orders for which it was exchanged. The market's
+ * records say how much the shop may keep, and Stripe's say how much it has received. Refunding only the difference pays
+ * each refund once, however often the same change is handled.
  */
 import type { BazaarClient, Order } from "bazaar";
 import type Stripe from "stripe";
 import { refund, refundsOf, sumOf } from "./refunds.ts";
 import { isPermanentError, stripe } from "./stripe.ts";
 
-/** What the first order's metadata says about a payment for an exchange. */
+/** The texts that record the state of an exchange's payment in the original order's metadata. */
 export const differenceNotes = {
   pending: "pending for an exchange",
   paid: "paid for an exchange",
   failed: "failed for an exchange",
 } as const;
 
-/** The state of a completed session's payment. A bank debit is pending for days. */
+/**
+ * Classifies the payment of a completed Checkout session as paid, failed or pending. A bank debit is pending for days.
+ */
 export function stateOf({ status }: Stripe.PaymentIntent): keyof typeof differenceNotes {
   if (status === "succeeded") return "paid";
   return status === "requires_payment_method" || status === "canceled" ? "failed" : "pending";
@@ -31,9 +33,12 @@ interface Payment {
 export interface Purchase {
   readonly first: Order;
   readonly payments: readonly Payment[];
-  /** What the shop has received beyond what it may keep. It is negative if the payment for an exchange has not arrived. */
+  /**
+   * The amount received minus the amount that the shop may keep. It is negative while the payment for an exchange is
+   * outstanding.
+   */
   readonly excessMinor: number;
-  /** What the buyer has yet to pay, beyond the payments that are pending. */
+  /** The amount that the buyer still owes, not counting payments that are already pending. */
   readonly dueMinor: number;
 }
 
@@ -43,15 +48,19 @@ async function readOrder(market: BazaarClient, number: number): Promise<Order> {
   return found.order;
 }
 
-/** The bank has paid these refunds, and Stripe does not list them among a payment's refunds. */
+/**
+ * Sums an order's chargebacks. The market records them as refunds, but Stripe does not list them among a payment's
+ * refunds.
+ */
 const chargebacksMinor = ({ refunds = [] }: Order): number =>
   refunds
     .filter(({ reference = "", reversedAt }) => /^d[pu]_/.test(reference) && reversedAt === undefined)
     .reduce((sum, { refundMinor }) => sum + refundMinor, 0);
 
 /**
- * The credit of an exchange counts as refunded in the old order, and as paid in the new one. Returns `undefined` if a
- * restore has dropped the new one.
+ * Returns how much the shop may keep for an order and for the orders that replaced it in exchanges. An exchange's
+ * credit counts as refunded in the old order, and as paid in the new one. Returns `undefined` if a replacement order
+ * was lost in a restore from backup.
  */
 async function keptMinor(market: BazaarClient, order: Order): Promise<number | undefined> {
   let kept = order.grandTotalMinor - order.refundedMinor + chargebacksMinor(order);
@@ -65,13 +74,16 @@ async function keptMinor(market: BazaarClient, order: Order): Promise<number | u
   return kept;
 }
 
-/** The order's reference names the first payment, and keys of its metadata name those of exchanges. */
+/**
+ * Loads an order's payments from Stripe. The order's reference is the id of the first payment, and its metadata keys
+ * are the ids of payments for exchanges.
+ */
 async function paymentsOf({ reference = "", metadata = {} }: Order): Promise<Payment[]> {
   const payments: Payment[] = [];
   for (const id of new Set([...Object.keys(metadata), reference])) {
     if (!id.startsWith("pi_")) continue;
     const intent = await stripe.paymentIntents.retrieve(id);
-    // Buyers can write the metadata of their holds, so the payment itself must say that it belongs here.
+    // Buyers can put any payment id into their hold's metadata, so check at Stripe that the payment is for this order.
     if (id !== reference && intent.metadata.differenceOf !== reference) continue;
     const refunds = await refundsOf(id);
     payments.push({
@@ -84,7 +96,10 @@ async function paymentsOf({ reference = "", metadata = {} }: Order): Promise<Pay
   return payments;
 }
 
-/** Reads an order's purchase. Returns `undefined` if the payments are unknown, as for a manual order or an erased customer. */
+/**
+ * Loads the purchase that an order belongs to. Returns `undefined` if its payments are unknown, as for a manual order
+ * or an erased customer.
+ */
 export async function purchaseOf(market: BazaarClient, number: number): Promise<Purchase | undefined> {
   let first = await readOrder(market, number);
   while (first.exchange !== undefined) first = await readOrder(market, first.exchange.of);
@@ -103,7 +118,10 @@ export async function purchaseOf(market: BazaarClient, number: number): Promise<
   }
 }
 
-/** Refunds the excess. It must not run concurrently for one purchase, so only the change feed's consumer calls it. */
+/**
+ * Refunds what the buyer has overpaid. It must not run concurrently for one purchase, so only the change feed's
+ * consumer calls it.
+ */
 export async function refundExcess({ payments, excessMinor }: Purchase, cause: string): Promise<void> {
   let due = excessMinor;
   for (const { id, leftMinor, refunds } of payments) {

@@ -1,4 +1,7 @@
-/** Makes refunds at Stripe. A refund that is refused or fails is reported to a person, and blocks nothing else. */
+/**
+ * Makes refunds at Stripe. If a refund is refused or fails, it is logged for a person to handle, and the shop carries
+ * on.
+ */
 import type Stripe from "stripe";
 import { formatMoney } from "./currency.ts";
 import { isPermanentError, stripe } from "./stripe.ts";
@@ -9,7 +12,7 @@ export type RefundOutcome = "refunded" | "refund-pending" | "refund-failed";
 export const refundsOf = (payment: string): Promise<Stripe.Refund[]> =>
   stripe.refunds.list({ payment_intent: payment, limit: 100 }).autoPagingToArray({ limit: 10_000 });
 
-/** Failed refunds count, because a person pays those in another way. */
+/** Sums the amounts of refunds. Failed refunds are included, because a person is asked to pay those by hand. */
 export const sumOf = (refunds: readonly Stripe.Refund[]): number =>
   refunds.reduce((sum, { amount }) => sum + amount, 0);
 
@@ -18,7 +21,7 @@ export function outcomeOf({ status }: Stripe.Refund): RefundOutcome {
   return status === "failed" || status === "canceled" ? "refund-failed" : "refund-pending";
 }
 
-/** A placeholder for your bookkeeping and alerting. */
+/** Logs a refund, and returns its outcome. Replace the logging with your own bookkeeping and alerting. */
 export function report(made: Stripe.Refund, cause: string): RefundOutcome {
   const outcome = outcomeOf(made);
   const what = `${cause} (${formatMoney(made.amount, made.currency)})`;
@@ -29,8 +32,9 @@ export function report(made: Stripe.Refund, cause: string): RefundOutcome {
 }
 
 /**
- * `earlier` is the number of the payment's refunds from which the caller has computed the amount. The idempotency key only
- * guards against a request that is still on its way: Stripe may forget it after a day.
+ * Refunds `amount` of a Stripe payment. `earlier` is the number of refunds that the payment had when the caller
+ * computed the amount, and is part of the idempotency key. That key only guards against duplicating a request that is
+ * still in flight, because Stripe may forget it after a day.
  */
 export async function refund(
   payment: string,

@@ -1,6 +1,6 @@
 /**
- * The shop's server. It serves the page, says who the buyer is, and takes the money. The page sends everything else
- * straight to the market, so the queue and the live counter cost this server nothing.
+ * The example shop's server. It serves the page, identifies the buyer, and takes payments. The page sends all other
+ * requests straight to the market, so the queue and the live stock counter put no load on this server.
  */
 import { hash, randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
@@ -37,7 +37,10 @@ const files: Readonly<Record<string, Reply>> = {
 const html = await file("index.html");
 const policy = `default-src 'self'; connect-src 'self' ${new URL(settings.marketUrl).origin}; frame-ancestors 'none'`;
 
-/** A placeholder for your sign-in: here every browser is a customer. Bazaar's limits are only as good as your accounts. */
+/**
+ * Derives a customer name from a cookie, so every browser counts as a customer. Replace this with your own sign-in:
+ * Bazaar's purchase limits are only as strong as your accounts.
+ */
 function customerOf(request: IncomingMessage): string | undefined {
   const [, secret] = /(?:^|; )visitor=([\w-]+)/.exec(request.headers.cookie ?? "") ?? [];
   return secret && `guest-${hash("sha256", secret).slice(0, 20)}`;
@@ -77,7 +80,7 @@ async function answer(request: IncomingMessage): Promise<Reply> {
       const session = { customer, token, url, shopUrl, sale, now: Date.now() };
       return [200, JSON.stringify(session), { "content-type": "application/json" }];
     }
-    // A page can send any id, so the owner and the price are read from the market.
+    // A browser can send any hold id, so the hold's owner and price are read from the market.
     case "POST /checkout": {
       const id = searchParams.get("hold") ?? "";
       const found = /^[0-9a-f]{32}$/.test(id) ? await market.holdById(id) : undefined;
@@ -95,13 +98,14 @@ async function answer(request: IncomingMessage): Promise<Reply> {
     case "POST /cancel": {
       const order = await ownOrder(searchParams.get("order"), customer);
       if (order === undefined) return [404, "This is not your order."];
-      // The market refuses a cancellation while units are shipped. After their return, a cancellation would refund the
-      // shipping.
+      // The market refuses to cancel an order whose units are shipped, but allows it once they are returned. Refuse
+      // that here, because cancelling would also refund the shipping cost.
       if (order.returns.length > 0) return [409, "This order has a return. Please write to us."];
       const cancelled = await market.cancelOrder(order.number);
       return cancelled.kind === "refused" ? [409, cancelled.message] : [200, ""];
     }
-    // The buyer may be back before the callback. If this fails, the callback does the same work.
+    // The buyer may return before Stripe's webhook arrives, so settle the payment now. If that fails, the webhook does
+    // it.
     case "GET /return": {
       const outcome = await settle(market, searchParams.get("session") ?? "").catch(() => "unknown");
       return [303, "", { location: `/#${outcome}` }];

@@ -1,4 +1,4 @@
-/** What the shop reads from its environment. */
+/** The example shop's settings, read from environment variables. */
 
 function setting(name: string): string {
   const value = process.env[name];
@@ -8,17 +8,17 @@ function setting(name: string): string {
 }
 
 export const settings = {
-  /** The address at which buyers reach the shop, and the port of 127.0.0.1 on which it listens. */
+  /** The public URL at which buyers reach the shop, and the local port on 127.0.0.1 on which the shop listens. */
   shopUrl: setting("SHOP_URL"),
   port: Number(setting("PORT")),
   marketUrl: setting("BAZAAR_URL"),
-  /** The secret of a key with the scopes `checkout` and `read`. */
+  /** The secret of a Bazaar API key with the scopes `checkout` and `read`. */
   marketKey: setting("BAZAAR_KEY"),
-  /** The name of the sale. Its first product is what the page sells. */
+  /** The name of the sale. The shop's page sells that sale's first product. */
   sale: setting("SALE"),
   stripeUrl: new URL(setting("STRIPE_URL")),
   stripeKey: setting("STRIPE_SECRET_KEY"),
   webhookSecret: setting("STRIPE_WEBHOOK_SECRET"),
-  /** All that the shop stores: how far it has followed the market's changes. */
+  /** The file that stores the shop's position in the market's change feed. The shop has no other persistent state. */
   positionFile: setting("POSITION_FILE"),
 } as const;

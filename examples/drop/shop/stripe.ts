@@ -11,7 +11,10 @@ export const stripe = new Stripe(settings.stripeKey, {
   telemetry: false,
 });
 
-/** Whether a repetition would fail too. Stripe replays the first answer to an idempotency key, even a 500. */
+/**
+ * Whether retrying the failed Stripe request would fail too. That includes any replayed error: for a repeated
+ * idempotency key, Stripe returns its first answer, even a 500.
+ */
 export function isPermanentError(error: unknown): error is InstanceType<typeof Stripe.errors.StripeError> {
   const { StripeError, StripeInvalidRequestError, StripeCardError, StripePermissionError } = Stripe.errors;
   if (error instanceof StripeError && error.headers?.["idempotent-replayed"] === "true") return true;

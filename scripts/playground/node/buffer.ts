@@ -1,10 +1,12 @@
-/** `node:buffer` for browsers. The package `buffer` lacks `isUtf8` and the encoding base64url. */
+/**
+ * A replacement for `node:buffer` in browsers. It adds `isUtf8` and base64url, which the npm package `buffer` lacks.
+ */
 import { Buffer } from "buffer/index.js";
 
 const { from, prototype } = Buffer;
 const encode = prototype.toString;
 
-// The package's base64 decoder accepts both alphabets.
+// Decode base64url as base64: the `buffer` package's decoder accepts both alphabets.
 Buffer.from = (value: unknown, encoding?: unknown, length?: unknown): Buffer =>
   Reflect.apply(from, Buffer, [value, encoding === "base64url" ? "base64" : encoding, length]);
 

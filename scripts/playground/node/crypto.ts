@@ -1,4 +1,7 @@
-/** What the simulator needs of `node:crypto`, for browsers. Their own digests are asynchronous. */
+/**
+ * A browser replacement for the parts of `node:crypto` that the simulator uses. Web Crypto cannot serve, because it is
+ * asynchronous.
+ */
 import { hmac } from "@noble/hashes/hmac.js";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { assert } from "../../../src/lib/assert.ts";
@@ -34,5 +37,5 @@ export function createHmac(algorithm: string, key: Data): Hmac {
   };
 }
 
-/** Simulated clients cannot measure how long a comparison takes. */
+/** A plain comparison, not constant-time. That is safe here, because simulated clients cannot time it. */
 export const timingSafeEqual = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;

@@ -1,15 +1,22 @@
-/** Node's global variables that the simulator uses, for a browser's worker. The bundler imports them wherever they are named. */
+/**
+ * Replacements for the Node globals that the simulator uses, for a browser's worker. The bundler injects them into
+ * every module that refers to them.
+ */
 import { EventEmitter } from "node:events";
 
 export { Buffer } from "./buffer.ts";
 
 /**
- * The schedule relies on `process.nextTick` to run after all microtasks, also those that they add. A browser drains its
- * microtasks after each listener of an event. So one message serves many ticks, which is much faster than a task for each.
+ * How many `process.nextTick` callbacks one MessageChannel message runs. The simulator's scheduler needs each callback
+ * to run after all microtasks, including nested ones. A browser drains its microtasks after each event listener, so one
+ * message with many listeners can run many callbacks. That is much faster than one message per callback.
  */
 const ticksPerMessage = 64;
 
-/** Returns a function that queues a callback. Each task of the browser runs at most `perTask` of them. */
+/**
+ * Creates a queue of callbacks, and returns the function that adds to it. Each browser task runs at most `perTask`
+ * callbacks.
+ */
 function callbackQueue(perTask: number): (run: () => void) => void {
   const waiting: (() => void)[] = [];
   const { port1, port2 } = new MessageChannel();

@@ -1,2 +1,2 @@
-/** What the checkers need of `node:util`, for browsers. */
+/** A browser replacement for the part of `node:util` that the simulator's checkers use. */
 export { dequal as isDeepStrictEqual } from "dequal";

@@ -1,4 +1,4 @@
-/** What the simulator needs of `node:zlib`, for browsers. */
+/** A browser replacement for the part of `node:zlib` that the simulator uses. */
 import checksum from "crc-32";
 
 export function crc32(data: string | Uint8Array, seed = 0): number {
