@@ -1,4 +1,7 @@
-/** Tests the archive in S3 and on three hosts. test/processes/archive.test.ts tests an archive in a directory. */
+/**
+ * Tests backup archives in S3, and archives of a market on three hosts. test/processes/archive.test.ts tests an archive
+ * in a local directory.
+ */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
@@ -32,23 +35,28 @@ async function threeHosts(t: TestContext, optionsOf: (name: string) => MarketOpt
   return hosts;
 }
 
-test("an archive in S3", { skip: skipWithoutS3 }, async (t) => {
+test("a market's backup archive can be stored in S3, and restored from there", {
+  skip: skipWithoutS3,
+}, async (t) => {
   const { environment, server } = await startS3(t);
   const archived = (location: string, ...more: string[]) => ({
     catalogs: 0,
     environment,
     words: ["--archive", location, ...more],
   });
-  // S3 lists at most 1,000 keys per page.
+  // Use 2,100 objects to exercise pagination, because S3 lists at most 1,000 per page.
   await testObjects(t, openArchive("s3://shop/some/objects", environment), 2_100);
 
-  await t.test("errors identify a wrong access key and a missing bucket", async () => {
-    const wrong = openArchive("s3://shop/x", { ...environment, AWS_SECRET_ACCESS_KEY: "wrong" });
-    await assert.rejects(keysOf(wrong, "log/"), /403 SignatureDoesNotMatch/);
-    const { code, stderr } = await bazaar("restore", "s3://missing/x", "--check");
-    assert.equal(code, 1);
-    assert.match(stderr, /NoSuchBucket/);
-  });
+  await t.test(
+    "an S3 error says whether the secret access key is wrong or the bucket is missing",
+    async () => {
+      const wrong = openArchive("s3://shop/x", { ...environment, AWS_SECRET_ACCESS_KEY: "wrong" });
+      await assert.rejects(keysOf(wrong, "log/"), /403 SignatureDoesNotMatch/);
+      const { code, stderr } = await bazaar("restore", "s3://missing/x", "--check");
+      assert.equal(code, 1);
+      assert.match(stderr, /NoSuchBucket/);
+    },
+  );
 
   await t.test("a market on one machine is restored from S3", async (part) => {
     await checkRestoreAfterTotalLoss(

@@ -1,4 +1,4 @@
-/** A real server with S3's API on loopback: SeaweedFS. It checks signatures. */
+/** Runs SeaweedFS on loopback as a real S3-compatible server for tests. It verifies request signatures. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -13,7 +13,7 @@ import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts
 const seaweedProgram = provideCondaProgram("weed");
 export const skipWithoutS3 = seaweedProgram === undefined && missingCondaProgram("weed");
 
-/** Starts a server with the empty bucket `shop`, and points this process's environment variables at it. */
+/** Starts an S3 server with a new bucket `shop`, and points this process's AWS environment variables at it. */
 export async function startS3(t: TestContext) {
   const directory = temporaryDirectory(t);
   const [accessKey, secretKey] = ["test-key", "test-secret"];

@@ -1,7 +1,7 @@
 /**
- * Checks the barriers that recovering replicas are granted. A barrier must prove that no other voter was
- * already in a later term when the replica began to recover: such a voter might have been elected with the
- * vote that the replica has forgotten.
+ * Checks the grants that let a replica rejoin after losing its log. A grant rests on a barrier: a heartbeat round in
+ * which a majority confirms the leader. That must prove that no other voter was already in a later term when the
+ * recovery began. Such a voter might have been elected with a vote that the recovering replica has forgotten.
  */
 import { assert as check } from "../../src/lib/assert.ts";
 import type { ReplicaId } from "../../src/lib/units.ts";
@@ -17,7 +17,7 @@ interface PeerTerm {
 
 export class Barriers {
   readonly #replicas: readonly SimReplica[];
-  /** For each recovering replica: its incarnation, and the terms of all others when it began. */
+  /** For each recovering replica: its incarnation, and the Raft terms of all other replicas when its recovery began. */
   readonly #begun = new Map<
     ReplicaId,
     { readonly incarnation: number; readonly others: Map<ReplicaId, PeerTerm> }
@@ -41,7 +41,7 @@ export class Barriers {
     if (begun?.incarnation !== requestIncarnation) return;
     for (const { id, incarnation } of this.#replicas) {
       const known = begun.others.get(id);
-      // A replica that has lost its own disk since does not count here: it answers as a recovering one.
+      // Skip a replica that has lost its own disk since then, because it now answers as a recovering replica itself.
       if (known?.incarnation !== incarnation || id === from || !isVoter(log.members, id)) continue;
       check(
         known.term <= term,

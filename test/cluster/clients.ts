@@ -1,4 +1,4 @@
-/** Simulated clients, which propose entries and read during a history. */
+/** Simulated clients that propose log entries and send reads to the replicas during a simulated run. */
 
 import type { LogCluster } from "./cluster.ts";
 import type { SimReplica } from "./replica.ts";
@@ -12,7 +12,7 @@ export class Clients {
   #reads = 0;
   #stopped = false;
 
-  /** `readsLate`: read only from replicas that still believe they lead after others have replaced them. */
+  /** With `readsLate`, clients send reads only to deposed leaders that still believe they lead. */
   constructor(cluster: LogCluster, readsLate: boolean) {
     this.#cluster = cluster;
     this.#readsLate = readsLate;
@@ -54,7 +54,10 @@ export class Clients {
     replica.read(++this.#reads);
   }
 
-  /** A replica that believes it leads, while a newer leader has committed more. */
+  /**
+   * Finds a deposed leader: a replica that believes it leads, while a leader of a later term has committed more
+   * entries.
+   */
   #replacedLeader(): SimReplica | undefined {
     const leaders = this.#cluster.replicas.filter((replica) => replica.leads);
     return leaders.find(({ running }) =>
@@ -62,7 +65,9 @@ export class Clients {
     );
   }
 
-  /** Usually a replica that believes it leads; there may be several. */
+  /**
+   * Picks the replica for the next request: usually one that believes it leads (there may be several), otherwise any.
+   */
   #pickReplica(): SimReplica {
     const { schedule, replicas } = this.#cluster;
     const leaders = replicas.filter((replica) => replica.leads);

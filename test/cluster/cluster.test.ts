@@ -1,6 +1,6 @@
 /**
- * Runs seeded histories of whole groups, then the seeds that once failed, and a few histories without faults.
- * `node test/cluster/run.ts --seed N` replays one with its trace.
+ * Simulates whole Raft groups: runs with random seeds and faults, the seeds that once failed, and a few runs without
+ * faults. Each run is called a history. `node test/cluster/run.ts --seed N` replays one, and prints its trace.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -27,15 +27,15 @@ function run(options: HistoryOptions): void {
   }
 }
 
-test("histories with many faults violate no invariant, and end in agreement", () => {
+test("simulated Raft groups under many random faults violate no invariant, and their replicas agree in the end", () => {
   const coverage = new Coverage("log");
   for (let seed = from; seed < from + histories; seed++) run({ seed, coverage });
-  // With fewer histories some situations would not occur.
+  // Check coverage only in large runs, because a few simulated histories cannot reach all the rare situations.
   if (histories >= 800)
     assert.deepEqual(coverage.missing, [], "situations that none of the histories reached");
 });
 
-longTest("the seeds that once failed pass", () => {
+longTest("the Raft simulation passes with every seed that once exposed a bug", () => {
   for (const { seed, changes } of keptSeeds.seeds) run({ seed, ...(changes !== undefined && { changes }) });
 });
 
@@ -45,12 +45,12 @@ test("fault-free groups of one to five replicas elect a leader in few elections 
   }
 });
 
-test("the same seed gives the same history", () => {
+test("running the Raft simulation twice with the same seed gives identical results", () => {
   for (let i = 0; i < byDepth(1, 2, 10); i++)
     assert.deepEqual(runHistory({ seed: i }), runHistory({ seed: i }));
 });
 
-/** The violation that the invariants must report for each deliberately broken rule, including membership rules. */
+/** For each deliberately broken protocol rule, the error message that the invariant checker must produce. */
 const violations = {
   "forgets votes": /voted for|both led|elected twice|committed|delivered|lacks|promised/,
   "counts from the answer": /holder/,
@@ -65,17 +65,17 @@ const changeViolations = {
   "changes at once": /./,
   "learners count": /durable on/,
   "counts by the old members": /durable on/,
-  // This violation appears only after hundreds of histories.
+  // This bug shows only after hundreds of simulated runs, so it is tested only at full depth.
   ...byDepth({}, {}, { "believes the bootstrap members": /./ }),
 } as const satisfies Partial<Record<BrokenRule, RegExp>>;
 
-/** This is far more histories than it takes to detect any of the broken rules. */
+/** How many seeds to try per deliberately broken rule. Detecting any of them takes far fewer. */
 const searched = 2_000;
 
 function testBroken(table: Readonly<Record<string, RegExp>>, changes: { readonly changes?: true }): void {
   for (const [broken, violation] of Object.entries(table)) {
-    longTest(`the invariants catch a broken rule: ${broken}`, () => {
-      // A broken rule may cause a different violation first, so keep searching.
+    longTest(`the Raft simulation's invariants detect the deliberately injected bug "${broken}"`, () => {
+      // The injected bug may cause a different violation than the expected one, so keep trying further seeds.
       for (let seed = 1; seed <= searched; seed++) {
         try {
           runHistory({ seed, broken: broken as BrokenRule, ...changes });

@@ -1,6 +1,6 @@
 /**
- * A simulated group of log replicas, with the lease holders that cache its state: the Raft core alone, on machines,
- * a network and disks of the simulator (lab/sim). Its settings are drawn from the seed.
+ * A simulated Raft group, together with the lease holders that cache its state. Only the Raft core runs, on the
+ * simulated machines, network and disks of lab/sim. The group's settings are chosen at random from the seed.
  */
 
 import type { SimulatedSystem } from "../../lab/sim/faults/nemesis.ts";
@@ -23,7 +23,7 @@ export interface LogClusterOptions {
   readonly seed: number;
   readonly trace?: ((line: string) => void) | undefined;
   readonly coverage: Coverage;
-  /** The number of initial members; drawn from the seed if not given. */
+  /** The number of initial members. By default it is chosen at random from the seed. */
   readonly size?: number | undefined;
   /** The number of replicas that may join later. */
   readonly spare: number;
@@ -38,31 +38,34 @@ export class LogCluster implements SimulatedSystem {
   readonly broken: BrokenRule | undefined;
   /** The initial members of the group. */
   readonly bootstrapIds: readonly ReplicaId[];
-  /** All replicas that exist or may join later, by id. */
+  /** All replicas, including those that may join later, ordered by id. */
   readonly replicas: readonly SimReplica[];
   readonly holders: readonly SimHolder[] = [];
   readonly machines: readonly Machine[];
-  /** The size of recent entries kept in memory. */
+  /** How many bytes of the most recent log entries a replica keeps in memory. */
   readonly tailBytes: number;
-  /** The longest duration of a lease; 0 if there are no holders. */
+  /** The maximum duration of a lease, or 0 if this simulation has no lease holders. */
   readonly leaseMs: number;
   /** The probability that a log is compacted after entries were applied, and how many applied entries it keeps. */
   readonly compaction: { readonly chance: number; readonly kept: number };
-  /** The longest time for copying a snapshot. */
+  /** The maximum time that copying a snapshot to another replica takes. */
   readonly copyMs: number;
   /** The channels from each replica to each other one. */
   readonly #channels: readonly (readonly Channel[])[];
   #sessions = 0;
-  /** The probabilities of each kind of data loss in a crash. */
+  /** The probabilities that a crash cuts off the end of a replica's log, or destroys its whole disk. */
   losses: LossProfile = { cut: 0, loss: 0 };
-  /** Called for each effect, and when a snapshot was installed and the log has not been told yet. */
+  /**
+   * Hooks for fault injection. `onEffect` is called for each effect that the Raft core outputs. `onInstalled` is called
+   * after a snapshot is installed, before the Raft core learns of it.
+   */
   onEffect: (replica: SimReplica, effect: Effect) => void = () => {};
   onInstalled: (replica: SimReplica) => void = () => {};
 
   constructor({ seed, trace, coverage, size, spare, broken }: LogClusterOptions) {
     const schedule = new Schedule(seed, trace);
     this.schedule = schedule;
-    // Messages overtake each other, because the log does not rely on TCP.
+    // Let messages be reordered freely, because the Raft implementation must not rely on TCP's ordering.
     this.network = new Network(schedule, { fastMs: 0.2, slowMs: 3, reorderChance: 1 });
     this.coverage = coverage;
     this.broken = broken;
@@ -74,7 +77,8 @@ export class LogCluster implements SimulatedSystem {
     this.compaction = { chance: schedule.pick([0, 0, 0.02, 0.3]), kept: schedule.pick([0, 0, 5, 50]) };
     this.copyMs = schedule.pick([10, 200, 1_000, 4_000]);
     const syncMs = schedule.pick([0.25, 2.5, 10]);
-    // Clock rates differ by no more than leases allow: either only the holders' clocks deviate, or all clocks do.
+    // Keep clock rates within the drift that leases tolerate. Either only the lease holders' clocks drift, or all
+    // clocks drift by less.
     const all = schedule.chance(0.5);
     const rate = (spread: number) => 1 + spread * (2 * schedule.random() - 1);
     this.replicas = ids.map((id) => new SimReplica(id, this, all ? rate(0.045) : 1, syncMs));
@@ -92,12 +96,12 @@ export class LogCluster implements SimulatedSystem {
     this.invariants = new Invariants(this.replicas, this.holders, bootstrapMembership(this.bootstrapIds));
   }
 
-  /** A replica that believes it leads; there may be several. */
+  /** The first replica that believes it leads, if any. Several may believe so at once. */
   get leader(): SimReplica | undefined {
     return this.replicas.find(({ leads }) => leads);
   }
 
-  /** A number for a lease session that was never used before. */
+  /** Returns a new, unique number for a lease session. */
   newSession(): number {
     return ++this.#sessions;
   }

@@ -1,5 +1,5 @@
 /**
- * The members according to the committed entries, recorded by the checker itself, and the invariants of
+ * Tracks the group's membership from the committed entries, independently of the replicas, and checks the invariants of
  * membership changes.
  */
 import { assert as check } from "../../src/lib/assert.ts";
@@ -19,7 +19,7 @@ export class CommittedMembers {
   members: Membership;
   /** Members whose removal is committed. */
   readonly removed = new Set<ReplicaId>();
-  /** The newest term that had a leader. */
+  /** The highest Raft term in which a leader was elected. */
   #newestLeader = 0;
 
   constructor(initialMembers: Membership) {
@@ -38,7 +38,10 @@ export class CommittedMembers {
     this.members = members;
   }
 
-  /** Checks that majorities of the newest leader's voters overlap with majorities of the committed voters. */
+  /**
+   * Checks that every majority of a newly elected leader's voters overlaps every majority of the committed membership's
+   * voters.
+   */
   elected(raft: Raft): void {
     if (raft.term <= this.#newestLeader) return;
     this.#newestLeader = raft.term;

@@ -1,6 +1,6 @@
 /**
- * Decides what a replica loses in a crash. Raft promises to survive the loss of a minority's disks, so a
- * history must not lose more than that before the earlier losses are repaired.
+ * Decides at random which data a simulated replica loses in a crash. Bazaar only promises to survive the loss of a
+ * minority of the disks, so a run must not lose more than that until the earlier losses are repaired.
  */
 
 import type { LogBase } from "../../src/replication/raft/log-view.ts";
@@ -11,7 +11,8 @@ import type { SimReplica } from "./replica.ts";
 
 export interface LossProfile {
   /**
-   * The probability that a crash cuts an acknowledged write, and that it loses the store, the log, or both.
+   * `cut` is the probability that a crash truncates an acknowledged write from the log. `loss` is the probability that
+   * it destroys the state store, the log, or both.
    */
   readonly cut: number;
   readonly loss: number;
@@ -21,32 +22,35 @@ export interface LossProfile {
 export function drawLosses(cluster: LogCluster, replica: SimReplica, profile: LossProfile): CrashRules {
   const { schedule, replicas, broken } = cluster;
   const others = replicas.filter((other) => other !== replica && other.shouldRun);
-  // A learner may be promoted before its leader notices what it has lost.
+  // Also count this replica as a voter if it is a learner, because it may be promoted before the leader notices its
+  // loss.
   const groups = configurations(cluster).flatMap((members) => {
     const voters = votersAmong(replicas, members);
     const isLearner = members.some(({ id, role }) => id === replica.id && role === "learner");
     return isLearner ? [voters, [...voters, replica]] : [voters];
   });
-  // In every replica's view of the membership, the other voters that have lost no acknowledged data must form a majority.
+  // This replica may lose log data only if, in every replica's view of the membership, the other voters that have lost
+  // nothing still form a majority.
   const minority = groups.every((voters) => {
     const able = voters.filter((voter) => voter !== replica && hasLostNothing(voter));
     return able.length > voters.length / 2;
   });
-  // While the replicas disagree about the members, the newest log may be needed: its uncommitted entries may have
-  // reached only a learner, which then neither votes for others nor campaigns.
+  // Do not destroy the most up-to-date log while the replicas disagree about the membership. Its uncommitted entries
+  // may have reached only a learner, which would then neither vote for others nor campaign.
   const isSettled = groups.every((voters) => voters.length === groups[0]?.length);
   const term = lastTerm(replica);
   const isNewest = others.every((other) => !hasLostNothing(other) || lastTerm(other) < term);
   const counting = others.filter(({ disk }) => !disk.recovering);
-  // Another replica must be able to provide the entries that this log no longer holds. In a group of two, one
-  // member may have committed entries alone while the removal of the other was in progress and later failed.
+  // Lose data only if another replica can provide the entries that this log has compacted away. That is not certain: in
+  // a group of two, one member may have committed entries alone during an attempt to remove the other that later
+  // failed.
   const given = counting.some((other) => hasState(other) && includes(other, replica.disk.base));
   const spare = given && counting.every(hasState) && groups.every((voters) => voters.length > 1);
   const mayLose = spare && replica.disk.lost.length === 0;
   let loses: CrashRules["loses"] = "nothing";
   if (mayLose && schedule.chance(profile.loss))
     loses = profile.only ?? schedule.pick(["store", "log", "everything"]);
-  // A lost store is rebuilt from the log or from a snapshot, whatever others have lost.
+  // Losing only the state store is always allowed, because it can be rebuilt from the log or from a snapshot.
   if (loses !== "store" && (!minority || (isNewest && !isSettled))) loses = "nothing";
   return {
     cutAcknowledged: mayLose && minority && loses === "nothing" && schedule.chance(profile.cut),
@@ -55,7 +59,10 @@ export function drawLosses(cluster: LogCluster, replica: SimReplica, profile: Lo
   };
 }
 
-/** An entry of another term at the same index is not committed, and will be replaced. */
+/**
+ * Whether a replica has the given entry in its state store or log. An entry of another term at that index does not
+ * count: it is uncommitted, and will be replaced.
+ */
 function includes({ disk, store }: SimReplica, { index, term }: LogBase): boolean {
   return store.index >= index || disk.termAt(index) === term;
 }

@@ -1,11 +1,11 @@
 /**
- * The disk of a simulated replica, as the Raft core uses it: with entries instead of bytes. Writes become durable in order, with a delay. A crash keeps
- * the first few pending writes, the last of them perhaps only in part. It may also cut a torn tail that
- * contains the last *acknowledged* entries, or lose the whole log.
+ * The disk of a simulated Raft replica, which stores entries instead of bytes. Writes become durable in order, after a
+ * delay. A crash keeps the first few pending writes, the last of them perhaps only in part. A crash may also truncate
+ * the last *acknowledged* entries (a torn tail), or destroy the whole log.
  *
- * A cut tail loses only what the contract of the write-ahead log allows: entries of the last write, but never
- * a term, a vote or a membership entry. The core's rule for doubtful votes relies on this. `forgetsVotes` and
- * `forgetsMembers` break the contract on purpose.
+ * A torn tail loses only what the contract of the write-ahead log allows: entries of the last write, but never a term,
+ * a vote or a membership entry. The Raft core relies on this when it counts the vote of a replica whose tail was torn.
+ * `forgetsVotes` and `forgetsMembers` break the contract on purpose.
  */
 
 import { DiskTimes } from "../../lab/sim/machines/disk-times.ts";
@@ -21,7 +21,9 @@ import type { Entry } from "../../src/replication/raft/message.ts";
 export type DiskWrite = Effect & { readonly kind: "persist" | "reset" };
 type Persist = Effect & { readonly kind: "persist" };
 
-/** What the last durable write with entries replaced. Cutting that write restores it. */
+/**
+ * The entries and hard state that the last durable write replaced. If a crash truncates that write, they are restored.
+ */
 interface Undo {
   readonly from: number;
   readonly replaced: readonly Entry[];
@@ -29,16 +31,16 @@ interface Undo {
 }
 
 export interface CrashRules {
-  /** Whether an acknowledged write may be lost with the tail. */
+  /** Whether the crash may truncate the log's last write even though it was acknowledged. */
   readonly cutAcknowledged: boolean;
   readonly forgetsVotes: boolean;
-  /** What is lost completely: the store, the log, or both. */
+  /** What the crash destroys completely: nothing, the state store, the log, or both. */
   readonly loses: "nothing" | "store" | "log" | "everything";
 }
 
 /**
- * The content of a log before it was wiped. The other replicas may rely on what it acknowledged, although its own
- * replica no longer knows.
+ * A record of a log's content before a crash wiped it, kept for the invariant checks. Other replicas may still rely on
+ * the acknowledgements for these entries, although the replica that sent them has forgotten them.
  */
 interface WipedLog {
   readonly base: LogBase;
@@ -51,32 +53,35 @@ export class LogDisk {
   readonly #coverage: Coverage;
   readonly #onDurable: (ticket: number) => void;
   #isWriting = false;
-  /** The durable content. `entries[i]` has index `base.index + i + 1`. */
+  /**
+   * The durable term and vote. `base`, `members` and `entries` are durable too; `entries[i]` has index `base.index + i
+   * + 1`.
+   */
   hardState: HardState = { term: term(0), votedFor: undefined };
-  /** The newest term that was ever durable, even if it was lost since. */
+  /** The highest Raft term that this disk has ever stored, even if a crash has wiped it since. */
   newestTerm = 0;
   base: LogBase = zeroBase;
-  /** The members as of the base; `undefined` if unknown. */
+  /** The group's membership at the log's base (the last compacted entry), or `undefined` if unknown. */
   members: Membership | undefined;
   entries: Entry[] = [];
   /**
-   * Three durable markers: a torn tail was truncated; the log was lost; a snapshot is being copied, or the log has not
-   * yet been reset to follow it.
+   * Three flags that survive a restart. `doubtful`: a torn tail was truncated. `recovering`: the log was lost.
+   * `behind`: a snapshot is being copied, or the log has not yet been reset to follow it.
    */
   doubtful = false;
   recovering = false;
   behind = false;
-  /** Acknowledged entries that were lost with a cut tail and have not been replicated again. */
+  /** Acknowledged entries that a crash truncated from the log, and that have not been replicated here again. */
   lost: readonly Entry[] = [];
   forgotten: WipedLog | undefined;
   pending: DiskWrite[] = [];
   #undo: Undo | undefined;
-  /** Whether a cut tail may contain membership entries. */
+  /** A deliberate bug: lets a crash truncate membership entries too. */
   forgetsMembers = false;
 
   /**
-   * `members`: the bootstrap members of the group; `undefined` for a replica that joins later. `onDurable` is called with the
-   * ticket of the last write that was completed.
+   * `members` is the group's initial membership, or `undefined` for a replica that joins later. `onDurable` is called
+   * whenever writes become durable, with the ticket (sequence number) of the last of them.
    */
   constructor(
     machine: Machine,
@@ -96,7 +101,7 @@ export class LogDisk {
     this.#startWriting();
   }
 
-  /** Writes complete in order, several at once. */
+  /** Starts a simulated sync, unless one is running. It makes a random number of the oldest pending writes durable. */
   #startWriting(): void {
     if (this.#isWriting || this.pending.length === 0) return;
     this.#isWriting = true;
@@ -119,16 +124,13 @@ export class LogDisk {
     return this.base.index + this.entries.length;
   }
 
-  /** The members as of `index`, as far as the disk contains them. */
+  /** Returns the membership at log index `index` according to this disk, or `undefined` if unknown. */
   membersAt(index: number): Membership | undefined {
     const entry = this.entries.findLast((each) => each.kind === "membership" && each.index <= index);
     return entry === undefined ? this.members : decodeMembership(entry.payload);
   }
 
-  /**
-   * The highest index that may be compacted. The newest write stays, because cutting it may restore what it
-   * replaced.
-   */
+  /** The highest log index that may be compacted. The latest write is excluded, because a crash may still undo it. */
   get compactable(): number {
     return this.#undo === undefined ? this.lastIndex : Math.min(this.lastIndex, this.#undo.from - 1);
   }
@@ -142,7 +144,7 @@ export class LogDisk {
     return present(this.entries[index - this.base.index - 1], `entry ${index} on disk`);
   }
 
-  /** Whether the replica once acknowledged the entry and has lost it. */
+  /** Whether this replica once acknowledged the given entry, and then lost it in a crash. */
   hasLost(index: number, ofTerm: number): boolean {
     const { lost, forgotten } = this;
     if (lost.some((entry) => entry.index === index && entry.term === ofTerm)) return true;
@@ -151,7 +153,7 @@ export class LogDisk {
     return forgotten.entries[index - forgotten.base.index - 1]?.term === ofTerm;
   }
 
-  /** Make the first `count` pending writes durable. Returns the ticket of the last one. */
+  /** Makes the first `count` pending writes durable, and returns the last one's ticket (sequence number). */
   #complete(count: number): number {
     let ticket = 0;
     for (const write of this.pending.splice(0, count)) {
@@ -162,7 +164,7 @@ export class LogDisk {
     return ticket;
   }
 
-  /** Whether a later pending write replaces entries of the first `count`. */
+  /** Whether a later pending write will overwrite entries of the first `count` pending writes. */
   #willReplace(count: number): boolean {
     let last = 0;
     return this.pending.some((write, i) => {
@@ -192,9 +194,11 @@ export class LogDisk {
     this.#undo = undefined;
   }
 
-  /** Erases the log. `base` is the last entry that the store includes. */
+  /**
+   * Erases the log, as after a disk loss. The empty log starts after `base`, the last entry applied to the state store.
+   */
   wipe(base: LogBase): void {
-    // Acknowledgements made while recovering from an earlier loss do not count.
+    // Keep the record of the first loss: acknowledgements made while recovering from it are not binding.
     this.forgotten ??= { base: this.base, entries: this.entries };
     this.recovering = true;
     this.doubtful = false;
@@ -202,11 +206,12 @@ export class LogDisk {
     this.#reset(base, { term: base.term, votedFor: undefined });
   }
 
-  /** Resets the log at startup if it does not yet continue after the installed snapshot. */
+  /** At startup, resets the log to continue after an installed snapshot, if a crash prevented that earlier. */
   beginBehind(base: LogBase): void {
     const { hardState } = this;
     this.behind = false;
-    // A term that was not durable was promised to nobody.
+    // Adopt the snapshot's term if it is newer. The replica cannot have voted in it, because that term never became
+    // durable here.
     this.#reset(base, hardState.term < base.term ? { term: base.term, votedFor: undefined } : hardState);
   }
 
@@ -270,7 +275,7 @@ export class LogDisk {
   }
 }
 
-/** The base of a log that continues after the entry at `index`. */
+/** Returns the base of a log that continues after the entry with this index and term. */
 export function baseAt(index: number, ofTerm: number): LogBase {
   return { index: logIndex(index), term: term(ofTerm) };
 }

@@ -1,6 +1,6 @@
 /**
- * Runs one history: a group and its lease holders suffer the faults of a seed while clients propose and read.
- * Then the faults end, and the group must reach agreement in time.
+ * Runs one simulated history. Clients propose entries and read, while a Raft group and its lease holders suffer faults
+ * chosen by the seed. Then the faults stop, and the group must reach agreement within a time limit.
  */
 
 import { hangMinority } from "../../lab/sim/faults/common-faults.ts";
@@ -16,14 +16,14 @@ import type { BrokenRule } from "./rule-breaker.ts";
 
 export interface HistoryOptions {
   readonly seed: number;
-  /** The number of members; drawn from the seed if not given. */
+  /** The number of initial members. By default it is chosen at random from the seed. */
   readonly members?: number;
   readonly faults?: boolean;
-  /** Whether members are added and removed; drawn from the seed if not given. */
+  /** Whether members are added and removed during the run. By default this is chosen at random from the seed. */
   readonly changes?: boolean;
-  /** Whether the disks of a minority hang and nothing else happens; drawn from the seed if not given. */
+  /** Whether the only fault is that a minority of the disks hang. By default this is chosen at random from the seed. */
   readonly hungDisks?: boolean;
-  /** Break a rule on purpose, to check that the invariants detect it. */
+  /** A protocol rule to break on purpose, to check that the invariants detect the bug. */
   readonly broken?: BrokenRule | undefined;
   readonly coverage?: Coverage;
   readonly trace?: (line: string) => void;
@@ -35,7 +35,7 @@ export interface Verdict {
   readonly committed: number;
 }
 
-/** Throws `AssertionError` if an invariant was violated. */
+/** Runs one simulation of a Raft group. Throws `AssertionError` if an invariant is violated. */
 export function runHistory(options: HistoryOptions): Verdict {
   const { seed, faults = true, broken, trace, coverage = new Coverage("log") } = options;
   const hungDisks = faults && (options.hungDisks ?? separateRandom(seed, 0x68_756e67)() < 0.04);
@@ -71,7 +71,10 @@ export function runHistory(options: HistoryOptions): Verdict {
   return { hash: schedule.hash >>> 0, steps: schedule.steps, committed: invariants.committedMax };
 }
 
-/** Without faults there are very few elections: the first leader may have to transfer leadership. */
+/**
+ * Checks that a run without faults delivered entries and needed very few elections. It allows a few, because the first
+ * leader may transfer leadership.
+ */
 function checkFaultFreeRun({ leader, invariants }: LogCluster): void {
   const { term } = present(leader, "a leader, with no fault").running;
   assert(term <= 4, () => `term ${term} was reached without a fault`);
@@ -79,14 +82,17 @@ function checkFaultFreeRun({ leader, invariants }: LogCluster): void {
 }
 
 /**
- * A separate random generator for features that only some histories have, so that the other histories stay
- * unchanged.
+ * Creates an independent random generator for an optional feature of the simulation, so that adding the feature does
+ * not change the runs of seeds that do not use it.
  */
 function separateRandom(seed: number, salt: number): () => number {
   return seededRandom(seed ^ salt);
 }
 
-/** Half of all histories change their members. */
+/**
+ * Decides how many replicas may join during a run, and how often the membership changes. Half of all seeds get no
+ * changes.
+ */
 function changesOf({ seed, faults = true, changes }: HistoryOptions): { spare: number; everyMs: number } {
   const random = separateRandom(seed, 0x6d62_7273);
   if (!faults || !(changes ?? random() < 0.5)) return { spare: 0, everyMs: 0 };

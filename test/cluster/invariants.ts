@@ -1,6 +1,6 @@
 /**
- * Invariants that are checked after every step of every replica. The checker sees all replicas, all disks and
- * the whole past, so it knows more than any replica. It shares no code with the core.
+ * Raft's invariants, checked after every step of every simulated replica. The checker sees all replicas, all disks and
+ * the whole past, so it knows more than any replica does. It shares no code with the Raft core.
  */
 import { assert as check, present } from "../../src/lib/assert.ts";
 import type { LogIndex, ReplicaId } from "../../src/lib/units.ts";
@@ -21,7 +21,7 @@ function samePayload(a: Entry, b: Entry): boolean {
   return a.payload === b.payload || (a.payload.length === 0 && b.payload.length === 0);
 }
 
-/** Whether the sender is counted in a majority. */
+/** Whether this message counts as contact with its sender when a leader checks that it still hears from a majority. */
 function countsInQuorum(message: Message): boolean {
   if (message.kind === "recover-request") return false;
   return !("readiness" in message) || (message.readiness !== "recovering" && message.knowsMembers);
@@ -40,15 +40,15 @@ interface StateBeforeStep {
 export class Invariants {
   readonly #replicas: readonly SimReplica[];
   readonly #holders: readonly SimHolder[];
-  /** `${index}:${term}` → the entry, and the term of the entry before it. */
+  /** Every entry ever written, with the term of the entry before it, keyed by `${index}:${term}`. */
   readonly #entries = new Map<string, { readonly entry: Entry; readonly prevTerm: number }>();
   /** When each replica first ticked after its latest pause. */
   readonly #wokeAt = new Map<ReplicaId, number>();
-  /** Term → its leader. */
+  /** The leader of each term. */
   readonly #leaders = new Map<number, ReplicaId>();
   /**
-   * All entries that any replica knew to be committed, and all that any replica delivered. `[i]` has index i
-   * + 1.
+   * All entries that any replica has seen committed, and all that any replica has delivered to its state machine.
+   * Element `i` describes log index `i + 1`.
    */
   readonly #committed: { readonly term: number; readonly inTerm: number }[] = [];
   readonly #delivered: Entry[] = [];
@@ -56,7 +56,7 @@ export class Invariants {
   /** When each leader last heard from each follower. */
   readonly #heard = new Map<ReplicaId, Map<ReplicaId, number>>();
 
-  /** When the members according to each replica last changed. */
+  /** For each replica: when its view of the membership last changed, and what that view was before. */
   readonly #changes = new Map<ReplicaId, { readonly at: number; readonly before: Membership | undefined }>();
 
   readonly termPromises = new TermPromises();
@@ -82,7 +82,10 @@ export class Invariants {
     return this.#members.removed;
   }
 
-  /** The highest index delivered anywhere. A read that begins now must see it. */
+  /**
+   * The highest log index that any replica has delivered to its state machine. A read that begins now must see that
+   * entry.
+   */
   get deliveredMax(): number {
     return this.#delivered.length;
   }
@@ -91,7 +94,7 @@ export class Invariants {
     return this.#committed.length;
   }
 
-  /** A replica has restarted: its commit index must be one that was really committed. */
+  /** Called when a replica starts. Checks that the entry at its restored commit index was really committed. */
   started(raft: Raft): void {
     // A restarted process has a new clock, so its old timestamps are invalid.
     this.#wokeAt.delete(raft.config.id);
@@ -137,8 +140,8 @@ export class Invariants {
   }
 
   /**
-   * Entries that a replica considers durable must be on its disk or, while its log is being reset, in its
-   * store.
+   * Checks that the entries that a replica considers durable are on its disk or, while its log is being reset, in its
+   * state store.
    */
   #checkDurable({ disk, store }: SimReplica, raft: Raft): void {
     const { durable, log } = raft;
@@ -156,8 +159,8 @@ export class Invariants {
   }
 
   /**
-   * At a tick, a leader that has heard no majority for an election timeout must step down. After a pause it
-   * may wait one heartbeat interval longer.
+   * Checks on each tick that a leader has stepped down if it has not heard from a majority for an election timeout. A
+   * leader that was just paused gets one extra heartbeat interval.
    */
   #checkQuorum(raft: Raft, before: StateBeforeStep, input: Input): void {
     const { id } = raft.config;
@@ -174,7 +177,7 @@ export class Invariants {
     if (raft.now - (this.#wokeAt.get(id) ?? Number.NEGATIVE_INFINITY) < raftTimes.heartbeatMs) return;
     const isRecent = (at: number | undefined) =>
       at !== undefined && raft.now - at < raftTimes.electionTimeoutMinMs;
-    // Confirmations from before a membership change remain valid as long as they would have without it.
+    // Just after a membership change, recent contact with a majority of the old membership is still enough.
     const change = this.#changes.get(id);
     const groups = [members, ...(isRecent(change?.at) ? [change?.before ?? []] : [])].map(votersOf);
     const hears = groups.some(
@@ -183,7 +186,7 @@ export class Invariants {
     check(hears, () => `${id} leads, but hears no majority of ${groups.join(" or ")}`);
   }
 
-  /** Election safety and leader completeness. */
+  /** Checks a newly elected leader against Raft's election safety and leader completeness properties. */
   #checkElected(raft: Raft): void {
     const { id } = raft.config;
     const other = this.#leaders.get(raft.term);
@@ -195,7 +198,8 @@ export class Invariants {
     this.#leaders.set(raft.term, id);
     const { base } = raft.log;
     for (const [i, { term, inTerm }] of this.#committed.entries()) {
-      // A delayed candidate may still win an old term. Its appends will not reach a majority.
+      // Skip entries committed in this or a later term: a delayed candidate may still win an old term, though its
+      // appends will never reach a majority.
       if (inTerm >= raft.term || i + 1 < base.index) continue;
       const own = raft.log.termAt((i + 1) as LogIndex);
       check(
@@ -206,17 +210,17 @@ export class Invariants {
   }
 
   /**
-   * Entries that a leader considers durable on a follower must be on its disk, unless they were lost with a
-   * cut tail.
+   * Checks the leader's match index for each follower: that entry must be on the follower's disk, unless a crash has
+   * destroyed it since.
    */
   #checkMatches(raft: Raft): void {
     for (const [peer, { match, readiness }] of raft.leaderState?.progress ?? []) {
       // A recovering follower is not counted in any majority.
       if (readiness === "recovering") continue;
       const replica = this.#replicas[peer - 1];
-      // In a newer term the entry may have been replaced.
+      // A follower that has seen a newer term may legitimately have replaced the entry.
       if (replica === undefined || replica.disk.newestTerm > raft.term) continue;
-      // Every leader has the compacted entries.
+      // Skip entries that the leader has compacted: they are committed, so every later leader has them.
       if (match < raft.log.base.index) continue;
       const term = raft.log.termAt(match) ?? -1;
       const known = replica.machine.isRunning && raft.incarnations.get(peer) === replica.incarnation;
@@ -238,7 +242,10 @@ export class Invariants {
     return disk.hasLost(index, term) || (!disk.recovering && this.#has(replica, index, term));
   }
 
-  /** A replica is no longer doubtful: committed entries that it lost with the cut tail must be back. */
+  /**
+   * Called when a replica clears its "doubtful" mark, which a torn log tail had set. Checks that it has all committed
+   * entries back that it lost with that tail.
+   */
   settled(replica: SimReplica): void {
     for (const { index, term } of replica.disk.lost) {
       if (this.#committed[index - 1]?.term !== term) continue;
@@ -250,7 +257,8 @@ export class Invariants {
   }
 
   /**
-   * A replica that had lost its log has recovered: committed entries that it had acknowledged must be back.
+   * Called when a replica has recovered from the loss of its log. Checks that it has all committed entries back that it
+   * had acknowledged before.
    */
   recovered(replica: SimReplica): void {
     this.termPromises.recovered(replica);
@@ -260,16 +268,16 @@ export class Invariants {
     }
   }
 
-  /** No client may have seen a state that is newer than what a lease holder could still serve from its cache. */
+  /**
+   * Checks that a lease holder that may answer from its cache is not stale: no replica has delivered a newer command.
+   */
   mayAnswer(holder: SimHolder): void {
     const { floor, machine } = holder;
     const delivered = this.#lastCommand(this.deliveredMax);
     check(floor >= delivered, () => `${machine.name} answers at ${floor}, delivered was ${delivered}`);
   }
 
-  /**
-   * When a leader commits, every holder that would answer from its cache must have acknowledged the entries.
-   */
+  /** Checks, when a leader commits entries, that every holder of a valid lease has acknowledged them. */
   #checkLeases(raft: Raft): void {
     for (const holder of this.#holders) {
       if (!holder.wouldAnswer) continue;
@@ -279,7 +287,9 @@ export class Invariants {
     }
   }
 
-  /** The last entry at or before `index` that is not a membership entry. `index` must be committed. */
+  /**
+   * Returns the index of the last entry at or before `index` that is not a membership entry. `index` must be committed.
+   */
   #lastCommand(index: number): number {
     let last = index;
     while (this.#entries.get(`${last}:${this.#committed[last - 1]?.term}`)?.entry.kind === "membership")
@@ -288,7 +298,8 @@ export class Invariants {
   }
 
   /**
-   * Log matching, by induction: an index and a term identify one entry, and the term of the entry before it.
+   * Checks Raft's log matching property by induction: an index and a term determine one entry, and the term of the
+   * entry before it.
    */
   #checkEntries(replica: SimReplica, entries: readonly Entry[]): void {
     const raft = replica.running;
@@ -308,13 +319,13 @@ export class Invariants {
   }
 
   /**
-   * All replicas agree on the committed entries, and these are durable on a majority before any replica knows
-   * that they are committed.
+   * Checks that all replicas agree on the committed entries, and that a leader commits only entries that are durable on
+   * a majority.
    */
   #checkCommit(raft: Raft, from: number, input: Input): void {
     for (let index = from + 1; index <= raft.commit; index++) {
       const known = this.#committed[index - 1];
-      // The entry is part of a snapshot.
+      // Skip an entry that this replica has only as part of a snapshot, because its term is not in the log.
       if (index < raft.log.base.index && known !== undefined) continue;
       const term = raft.log.termAt(index as LogIndex) ?? -1;
       if (known !== undefined) {
@@ -338,7 +349,10 @@ export class Invariants {
     check(term === raft.term, () => `committed ${raft.commit} of term ${term} by counting in ${raft.term}`);
   }
 
-  /** State machine safety, checked on disk: delivered entries are durable here. */
+  /**
+   * Checks Raft's state machine safety: all replicas deliver the same entry at each index, and only once it is on their
+   * own disk.
+   */
   #checkDelivery(
     replica: SimReplica,
     before: StateBeforeStep,
@@ -374,20 +388,20 @@ export class Invariants {
     else this.termPromises.sent(replica, message);
   }
 
-  /** Entries are durable before they are acknowledged. */
+  /** Checks that a follower acknowledges entries only after they are durable on its disk. */
   #checkAccepted(replica: SimReplica, message: Message & { readonly kind: "accepted" }): void {
     const { disk, running } = replica;
     const what = () => `${message.kind} in term ${message.term} left before it was durable`;
     check(disk.hardState.term >= message.term, what);
-    // An acknowledgement of a recovering replica promises nothing.
+    // A recovering replica's acknowledgement does not bind it to the term.
     if (message.readiness !== "recovering") this.termPromises.promise(replica.id, message.term);
-    // Compacted entries were durable.
+    // Nothing to check for compacted entries: they were durable before they were compacted.
     if (message.match < running.log.base.index && message.match <= disk.lastIndex) return;
     const own = running.log.termAt(message.match);
     check(own !== undefined && this.#has(replica, message.match, own), what);
   }
 
-  /** At the end, every member's log contains all delivered entries, and all logs are equal. */
+  /** Checks at the end of a run that every member's log contains all delivered entries, and that all logs are equal. */
   finally(): void {
     const members = this.#replicas.filter(({ id }) => this.members.some((member) => member.id === id));
     for (const replica of members) {

@@ -1,7 +1,8 @@
 /**
- * A client outside the group that caches what it reads, as a front-end does. It requests a lease from the replica that
- * it believes to be the leader. It measures the lease from when it *sent* the request, with a clock that runs slightly
- * too fast or too slow. It acknowledges invalidations, and answers from its cache only while its lease lasts.
+ * A simulated lease holder: a client outside the Raft group that caches what it reads, as a front-end does. It requests
+ * a lease from the replica that it believes to be the leader. It counts the lease's duration from when it *sent* the
+ * request, on a clock that runs slightly fast or slow. It acknowledges invalidations, and answers from its cache only
+ * while its lease lasts.
  */
 import { Machine } from "../../lab/sim/machines/machine.ts";
 import { assert, present } from "../../src/lib/assert.ts";
@@ -9,17 +10,19 @@ import { leaseTimes } from "../../src/replication/raft/lease-times.ts";
 import type { LogCluster } from "./cluster.ts";
 import { LeaseSession } from "./lease-session.ts";
 
-/** The number of unanswered requests that are remembered for each session. */
+/** Each lease session remembers the send times of this many of its latest renewal requests. */
 const requestsKept = 64;
-/** A replica that has granted nothing for this long is no longer considered the leader. */
+/** If a replica has granted no lease for this long, the holder stops assuming that it is the leader, and reconnects. */
 const unansweredMs = 150;
 
 export class SimHolder {
   readonly machine: Machine;
   readonly #cluster: LogCluster;
-  /** The session with the presumed leader. */
+  /** The lease session in which renewals are currently requested from the presumed leader. */
   #requested: LeaseSession | undefined;
-  /** The session that lets the holder answer from its cache. Until it expires, its replica may have been replaced as leader. */
+  /**
+   * The lease session that currently lets the holder answer from its cache. Its replica may no longer be the leader.
+   */
   #live: LeaseSession | undefined;
   #answeredAt = 0;
   #requests = 0;
@@ -29,7 +32,9 @@ export class SimHolder {
     this.#cluster = cluster;
   }
 
-  /** Whether the holder would answer from its cache now, or when it resumes. */
+  /**
+   * Whether the holder's lease is still valid, so that it would answer from its cache, even if it is currently paused.
+   */
   get wouldAnswer(): boolean {
     return this.#live !== undefined && this.machine.clock < this.#live.until;
   }
@@ -51,7 +56,7 @@ export class SimHolder {
     this.#requested = undefined;
   }
 
-  /** Reset the holder's connections. */
+  /** Resets the holder's connections to the replicas. */
   disconnect(): void {
     this.#live?.close();
     this.#requested?.close();
@@ -126,7 +131,10 @@ export class SimHolder {
     session.tellLeader((server) => server.end(session));
   }
 
-  /** Opens a session, usually with a replica that believes it leads. */
+  /**
+   * Opens a lease session, usually with a replica that believes it leads. Returns `undefined` if that replica is
+   * unreachable.
+   */
   #connect(): LeaseSession | undefined {
     const { schedule, network, replicas } = this.#cluster;
     const leaders = replicas.filter(({ leads }) => leads);

@@ -1,7 +1,7 @@
 /**
- * The leader's side of leases, reduced to what the holders need. It sends one invalidation for each entry to every
- * session. It never ends a session on its own: only the holder can say that it no longer answers from its cache.
- * Otherwise the lease must expire.
+ * A minimal version of the leader's side of leases, for the simulation. For each new log entry, it sends an
+ * invalidation to every lease session. It never ends a session on its own: either the holder confirms that it has
+ * stopped answering from its cache, or the lease must expire.
  */
 import { logIndex } from "../../src/lib/units.ts";
 import type { LeaseSession } from "./lease-session.ts";
@@ -9,17 +9,17 @@ import type { SimReplica } from "./replica.ts";
 
 export class LeaseServer {
   readonly #replica: SimReplica;
-  /** The sessions that the core may still renew. */
+  /** The lease sessions that the Raft core may still renew. */
   readonly #sessions = new Set<LeaseSession>();
   #granted: number | undefined;
-  /** The last proposed entry. Holders are not told of membership entries. */
+  /** The index of the last proposed entry that was announced to lease holders. Membership entries are not announced. */
   #lastAppended = 0;
 
   constructor(replica: SimReplica) {
     this.#replica = replica;
   }
 
-  /** Sessions of an earlier term are no longer valid. */
+  /** Forgets all lease sessions, because those of an earlier Raft term are no longer valid. */
   newTerm(): void {
     this.#sessions.clear();
     this.#lastAppended = 0;

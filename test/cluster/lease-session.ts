@@ -1,7 +1,7 @@
 /**
- * A lease session between a holder and one leadership of a replica, over a connection of its own. The connection keeps
- * the order of messages, and loses none while it lasts. A network partition only delays messages; a reset, or the end of
- * either side, loses them.
+ * A lease session between a lease holder and one replica during one term as leader. It has its own simulated
+ * connection, which delivers messages in order. A network partition only delays messages. They are lost only if the
+ * connection is reset, or either side crashes.
  */
 import { Channel } from "../../lab/sim/machines/network.ts";
 import type { LogCluster } from "./cluster.ts";
@@ -16,17 +16,20 @@ export class LeaseSession {
   readonly replica: SimReplica;
   /** Whether the leader has ever granted this session a lease. */
   wasGranted = false;
-  /** The holder caches no state older than the entry with this index. */
+  /** The last log index that the holder has acknowledged. Its cache contains no state older than that entry. */
   acknowledged = 0;
-  /** The end of the lease by the holder's clock. */
+  /** The time at which the lease expires, by the holder's clock. */
   until = 0;
-  /** When the holder sent its last requests, by its clock. */
+  /** The send times of the holder's latest renewal requests, by its own clock, keyed by request number. */
   readonly sentAt = new Map<number, number>();
   readonly #cluster: LogCluster;
   readonly #incarnation: number;
   readonly #toLeader: Channel;
   readonly #toHolder: Channel;
-  /** The connection was closed. Messages in transit arrive either all or not at all. */
+  /**
+   * Set once the connection is closed. With "in order", messages in transit still arrive; with "at once", they are
+   * lost.
+   */
   #closed: "in order" | "at once" | undefined;
 
   constructor(id: number, cluster: LogCluster, holder: SimHolder, replica: SimReplica) {
@@ -49,7 +52,10 @@ export class LeaseSession {
     });
   }
 
-  /** A replica that was paused between its decision and this call sends when it resumes. */
+  /**
+   * Sends a message to the holder, which runs `act` when it arrives. If the replica is paused, it sends when it
+   * resumes.
+   */
   tellHolder(act: (holder: SimHolder) => void): void {
     const { holder, replica } = this;
     const send = (): void => {
@@ -61,7 +67,9 @@ export class LeaseSession {
     replica.machine.deliver(send, this.#toHolder);
   }
 
-  /** Close the connection. The leader is not told, because it would do nothing. */
+  /**
+   * Closes the connection. Only the holder is notified, because a correct leader does not react to a closed connection.
+   */
   close(): void {
     if (this.#closed !== undefined) return;
     const { schedule, network, broken } = this.#cluster;

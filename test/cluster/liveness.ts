@@ -1,7 +1,7 @@
 /**
- * Liveness: what must happen within a bounded time. After all faults have ended, the group must agree, repair
- * its losses, and be led by its highest id. If only lease holders fail, every entry must be committed once
- * their leases have expired.
+ * Liveness checks: what must happen within a bounded time. After all faults have ended, the replicas must agree, repair
+ * their lost data, and make the replica with the highest id their leader. If only lease holders fail, every entry must
+ * be committed once their leases have expired.
  */
 import { assert, present } from "../../src/lib/assert.ts";
 import { leaseTimes } from "../../src/replication/raft/lease-times.ts";
@@ -12,14 +12,14 @@ import type { LogCluster } from "./cluster.ts";
 import type { SimReplica } from "./replica.ts";
 
 /**
- * The time for a group to agree after the faults. Copying a snapshot may take 4 s of it, and begins again if the log was
- * compacted meanwhile.
+ * How long the replicas may take to agree after the faults end. It is generous because copying a snapshot may take 4 s,
+ * and starts over if the log was compacted meanwhile.
  */
 const agreementTimeoutMs = 24_000;
-/** A replica whose disk hung until the end is not promoted, and does not become the leader, for this long. */
+/** For this long after its disk last hung, a replica is neither promoted to voter nor made the leader. */
 const suspectMs = raftTimes.diskSuspectMs;
 const highestLeadsMs = 30_000 + suspectMs;
-/** The time for a commit without faults, in addition to a lease. */
+/** The time allowed for committing an entry without faults, on top of waiting for a lease to expire. */
 const commitMs = 400;
 const leaseExpiryTimeoutMs = leaseTimes.leaseMs * leaseTimes.driftMargin + commitMs;
 
@@ -28,7 +28,7 @@ export function reachAgreement(cluster: LogCluster, clients: Clients): void {
   const end = schedule.now + agreementTimeoutMs;
   runUntil(cluster, end, "one leader that may append", () => agreedLeader(cluster) !== undefined);
   clients.stop();
-  // Messages from before the end of the faults may still depose a leader, and its proposal may be lost.
+  // Propose again in each new term, because a delayed message may still depose the leader, and lose its proposal.
   let term = 0;
   let target = Number.POSITIVE_INFINITY;
   runUntil(cluster, end, "a new entry everywhere", () => {
@@ -69,16 +69,17 @@ export function reachAgreement(cluster: LogCluster, clients: Clients): void {
 }
 
 /**
- * The longest time without an answer while only disks of a minority hang: a leader detects its hung disk, waits because
- * the other disks hung recently, transfers in vain to a replica whose disk has begun to hang, tries again, and the new
- * leader waits for the leases to expire.
+ * The longest acceptable time without an answer to clients while a minority of the disks hang. In the worst case, the
+ * leader detects its hung disk, and waits because the other disks also hung recently. It then tries to transfer
+ * leadership to a replica whose disk has just begun to hang, and tries again. Finally, the new leader waits for the old
+ * leases to expire.
  */
 const answersWithinMs =
   raftTimes.diskHangsLongMs + 1_000 + 2 * raftTimes.electionTimeoutMinMs + leaseTimes.leaseMs + 500;
 
 /**
- * Throws if no client is answered for long. A leader answers only what it has delivered itself, so it is not enough that
- * it leads and others commit.
+ * Throws if clients go unanswered for too long. Only entries that a leader has itself delivered count as answered, so
+ * commits by other replicas are not enough.
  */
 export function watchAnswers({ schedule, replicas }: LogCluster, clients: Clients): void {
   let answered = 0;
@@ -97,7 +98,9 @@ export function watchAnswers({ schedule, replicas }: LogCluster, clients: Client
   schedule.after(2_000, watch);
 }
 
-/** Throws if an entry waits longer than a lease lasts while only lease holders fail. */
+/**
+ * Throws if an entry stays uncommitted for longer than a lease lasts. It is for runs in which only lease holders fail.
+ */
 export function watchCommits(cluster: LogCluster, clients: Clients): void {
   const { schedule, replicas } = cluster;
   let waiting: { readonly leader: SimReplica; readonly index: number; readonly since: number } | undefined;
@@ -117,7 +120,7 @@ export function watchCommits(cluster: LogCluster, clients: Clients): void {
   watch();
 }
 
-/** After all lease holders were killed or paused, commits must continue once their leases have expired. */
+/** Kills or pauses all lease holders, and checks that commits resume once their leases have expired. */
 function checkCommitWithoutHolders(cluster: LogCluster, clients: Clients, leader: SimReplica): void {
   const { schedule, holders } = cluster;
   for (const { machine } of holders) {
@@ -131,8 +134,8 @@ function checkCommitWithoutHolders(cluster: LogCluster, clients: Clients, leader
 }
 
 /**
- * The leader on which all its members agree. If several replicas believe they lead, the one with the newest
- * term.
+ * Returns the leader, if all members of its group recognise it, and otherwise `undefined`. If several replicas believe
+ * they lead, only the one with the highest term is considered.
  */
 function agreedLeader(cluster: LogCluster): SimReplica | undefined {
   const leaders = cluster.replicas.filter((replica) => replica.leads && mayAppend(replica.running));
@@ -146,13 +149,13 @@ function agreedLeader(cluster: LogCluster): SimReplica | undefined {
     : undefined;
 }
 
-/** Returns the members in ascending order of ids. */
+/** Returns the replicas that are members according to the leader, in ascending order of id. */
 function membersOf({ replicas }: LogCluster, leader: SimReplica): readonly SimReplica[] {
   const { members } = leader.running.log;
   return replicas.filter(({ id }) => members?.some((member) => member.id === id));
 }
 
-/** Whether the replica has repaired all losses. */
+/** Whether the replica has repaired all data loss: it knows the members, and its log and state store are complete. */
 function isFullyRecovered({ running, store, disk }: SimReplica): boolean {
   const { doubtful, recovery, stateMachineReady } = running;
   if (running.log.members === undefined) return false;

@@ -1,8 +1,8 @@
 /**
- * Injects faults into the replicated log: the common faults (common-faults.ts in lab/sim/faults), with losses of data
- * at crashes, and faults at moments where they do the most harm. Every history draws a profile in which most kinds are
- * turned off. A history with one or two kinds of fault explores their effects more deeply than one with a little of
- * everything (swarm testing).
+ * Injects faults into the simulated Raft group: the common faults (lab/sim/faults/common-faults.ts), data loss in
+ * crashes, and faults timed for the moments where they do the most harm. Each run enables a random subset of the kinds
+ * of fault, because a run with one or two kinds explores their effects more deeply than one with a little of everything
+ * (swarm testing).
  */
 import { commonFaults } from "../../lab/sim/faults/common-faults.ts";
 import { type Fault, Nemesis } from "../../lab/sim/faults/nemesis.ts";
@@ -15,9 +15,9 @@ import type { SimReplica } from "./replica.ts";
 export class LogFaults {
   readonly nemesis: Nemesis;
   readonly #cluster: LogCluster;
-  /** Whether neither the replicas nor their connections suffer faults. */
+  /** Whether this run injects faults only into lease holders, and none into the replicas or the links between them. */
   readonly sparesReplicas: boolean;
-  /** The probability of a fault right after a critical event. */
+  /** The probability of injecting a fault right after a critical event, such as an election or a log truncation. */
   readonly #strikeChance: number;
   readonly #losses: LossProfile;
   #transferSpoiled = false;
@@ -55,8 +55,8 @@ export class LogFaults {
   }
 
   /**
-   * A leader writes entries that nobody else has, and then loses its store. It may have to lead again without a
-   * complete state machine.
+   * A fault that isolates the leader, so that it writes entries that nobody else has, and then destroys its state
+   * store. With the newest log, that replica may have to lead again without a complete state machine.
    */
   readonly #loseStoreAhead: Fault = (nemesis) => {
     const { leader } = this.#cluster;
@@ -69,7 +69,7 @@ export class LogFaults {
     });
   };
 
-  /** Reset the connections of a lease holder. */
+  /** A fault that resets the connections of a random lease holder. */
   readonly #disconnect: Fault = () => {
     const { schedule, holders } = this.#cluster;
     if (holders.length > 0) schedule.pick(holders).disconnect();
@@ -97,7 +97,10 @@ export class LogFaults {
     });
   }
 
-  /** Pause a leader between sending and receiving replies. When it resumes, the replies prove nothing any more. */
+  /**
+   * Sometimes pauses a leader between sending an append and receiving the replies. When it resumes, those replies are
+   * too old to prove that it still leads.
+   */
   #pauseAfterSending({ machine }: SimReplica, { message }: Effect & { readonly kind: "send" }): void {
     const { schedule } = this.#cluster;
     if (message.kind !== "append" || !schedule.chance(this.#strikeChance * 0.05)) return;
@@ -105,8 +108,8 @@ export class LogFaults {
   }
 
   /**
-   * Pause a leader before it sends a lease that it has granted. The lease has nearly or completely expired when it is
-   * sent.
+   * Sometimes pauses a leader between granting a lease and sending it, so that the lease has nearly or fully expired by
+   * then.
    */
   #pauseBeforeGrant({ machine }: SimReplica): void {
     const { schedule, coverage } = this.#cluster;
@@ -115,20 +118,21 @@ export class LogFaults {
     this.nemesis.pause(machine, schedule.pick([50, 300, 1_000]) * schedule.random());
   }
 
-  /** Sometimes pause a lease holder just before its lease is recalled, so that it gives the lease up late. */
+  /** Sometimes pauses a lease holder just before its lease is recalled, so that it gives the lease up late. */
   #pauseHolder(): void {
     const { schedule, holders } = this.#cluster;
     if (schedule.chance(0.3)) this.nemesis.pause(schedule.pick(holders).machine, 400 * schedule.random());
   }
 
   /**
-   * Leadership transfers are rare during the faults. So after them, disturb one: lose the leader's TimeoutNow, or let it
-   * arrive after the leader has given up the transfer.
+   * Disturbs one leadership transfer after the other faults have ended, because transfers are rare before then. It
+   * drops the leader's TimeoutNow message, or delays it until the leader has given up the transfer.
    */
   #spoilTransfer(replica: SimReplica, effect: Effect): void {
     if (effect.kind !== "event" || effect.event.kind !== "transfer-started" || this.#transferSpoiled) return;
     const { to } = effect.event;
-    // Only disturb the last transfer, for which there is enough time.
+    // Disturb only the final transfer, to the voter with the highest id, because the liveness deadline leaves time to
+    // repeat it.
     if (to !== replica.running.log.members?.findLast(({ role }) => role === "voter")?.id) return;
     this.#transferSpoiled = true;
     const { schedule, network, replicas } = this.#cluster;

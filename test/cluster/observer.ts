@@ -1,4 +1,7 @@
-/** Detects, from outside the core, which of the required situations a run has reached (coverage.ts). */
+/**
+ * Watches a replica's Raft core from outside, and records which rare situations a simulated run has reached
+ * (coverage.ts).
+ */
 
 import type { Coverage } from "../../lab/sim/world/coverage.ts";
 import type { ReplicaId } from "../../src/lib/units.ts";
@@ -23,11 +26,13 @@ export class Observer {
   #term = 0;
   #wasLeader = false;
   #wasDoubtful = false;
-  /** The term of the last election that a leader requested. */
+  /** The term of the last election that this replica started because of a leadership transfer. */
   #transferTerm = 0;
   #commit = 0;
   #commitsFrom = 0;
-  /** An entry was on a majority, but had to wait for a lease. */
+  /**
+   * Whether, at the previous step, an entry was on a majority but still waited for a lease holder's acknowledgement.
+   */
   #waited = false;
   #recovered = true;
   #members: Membership | undefined;
@@ -43,7 +48,7 @@ export class Observer {
     this.#recovered = !disk.recovering;
   }
 
-  /** Called before a step. */
+  /** Called before the Raft core handles an input. Saves the state that `after` compares with, and records coverage. */
   before(raft: Raft, input: Input): void {
     const coverage = this.#coverage;
     this.#commit = raft.commit;
@@ -84,7 +89,7 @@ export class Observer {
       coverage.reached("a follower restarted under its leader");
     }
     const { leaderState, log } = raft;
-    // The first entry of a term does not change the members.
+    // A membership entry at the start of the term only repeats the members, so it is not a change in progress.
     const changing =
       leaderState !== undefined && log.membersFrom > Math.max(raft.commit, leaderState.termStartIndex);
     if (message.kind === "recover-request" && changing) coverage.reached("a barrier waited for a change");
@@ -93,7 +98,7 @@ export class Observer {
     if (!message.pre && message.ballot === "doubtful") coverage.reached("a doubtful vote was cast");
   }
 
-  /** Called after a step. */
+  /** Called after the Raft core has handled an input. Records the situations that this step reached. */
   after(raft: Raft, input: Input, effects: readonly Effect[]): void {
     const coverage = this.#coverage;
     if (input.kind === "message" && input.message.kind === "timeout-now" && raft.term > this.#term)
@@ -149,7 +154,7 @@ export class Observer {
     }
   }
 
-  /** Called before a membership change is requested. */
+  /** Records for coverage why a requested membership change is about to be refused, if it is. */
   #asked(raft: Raft, change: MembershipChange): void {
     const seen = {
       "too-early": "a change was requested too early",

@@ -1,8 +1,8 @@
 /**
- * Changes the members during a history. It adds replicas that were never members, removes members, requests
- * promotions that are not due, and sends its requests to any replica that believes it leads. A removed
- * replica is either stopped after its removal is committed, or keeps running and asking for votes. A removed
- * id never returns.
+ * A simulated operator who changes the Raft group's membership during a run. It adds replicas that were never members,
+ * removes members, and requests premature promotions. It sends its requests to any replica that believes it leads. A
+ * removed replica is either stopped after its removal is committed, or keeps running and asking for votes. A removed id
+ * is never added again.
  */
 import { logIndex, type ReplicaId } from "../../src/lib/units.ts";
 import {
@@ -21,10 +21,10 @@ export class Operator {
   readonly #cluster: LogCluster;
   readonly #everyMs: number;
   #stopped = false;
-  /** Replicas whose removal was requested. It may take effect at any time. */
+  /** The replicas whose removal has been requested. Such a request may still take effect at any later time. */
   readonly #removalRequested = new Set<ReplicaId>();
 
-  /** `everyMs`: the average time between changes; 0 for none. */
+  /** `everyMs` is the average time between membership changes. With 0, the operator does nothing. */
   constructor(cluster: LogCluster, everyMs: number) {
     this.#cluster = cluster;
     this.#everyMs = everyMs;
@@ -74,15 +74,15 @@ export class Operator {
       return { kind: "add", id: fresh.id, address: "" };
     }
     const { id } = schedule.pick(members);
-    // The leader refuses removals that would be dangerous as far as it knows. It cannot know of a disk that
-    // was lost a moment ago.
+    // Skip a removal that would leave no healthy majority. The leader refuses those that it knows to be dangerous, but
+    // cannot know of a disk that was lost a moment ago.
     const left = votersAmong(replicas, members).filter((voter) => voter.id !== id);
     if (left.filter(hasFullVote).length <= left.length / 2) return undefined;
     this.#removalRequested.add(id);
     return { kind: "remove", id };
   }
 
-  /** Start the replica's process, before or after the replica becomes a member. */
+  /** Starts a joining replica's process after a random delay, so either before or after it becomes a member. */
   #begin(fresh: SimReplica): void {
     const { schedule } = this.#cluster;
     if (fresh.shouldRun) return;
@@ -103,7 +103,10 @@ export class Operator {
   }
 }
 
-/** Returns the membership as each expected replica knows it, in memory or on disk, and the committed membership. */
+/**
+ * Returns every current view of the membership: the committed one, and that of each replica that should be running,
+ * from its memory or disk.
+ */
 export function configurations({ replicas, invariants }: LogCluster): readonly Membership[] {
   const all = replicas.filter(({ shouldRun }) => shouldRun).map((replica) => membersKnownTo(replica));
   return [...all, invariants.members].filter((members) => members !== undefined);
@@ -120,7 +123,7 @@ export function hasLostNothing({ disk }: SimReplica): boolean {
   return !disk.recovering && disk.lost.length === 0 && disk.membersAt(disk.lastIndex) !== undefined;
 }
 
-/** Whether the replica's vote is fully counted whenever it runs. */
+/** Whether the replica's vote counts in full: its log is neither torn nor lost, and it knows the members. */
 function hasFullVote({ disk }: SimReplica): boolean {
   return !disk.doubtful && !disk.recovering && disk.membersAt(disk.lastIndex) !== undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * A simulated replica: the core, its disk, its store, and the driver that carries out the core's effects. A crash
- * loses everything except disk and store. While a replica is paused, events for it are queued.
+ * A simulated replica: the Raft core, its log disk, its state store, and the driver that carries out the core's
+ * effects. A crash loses everything except the disk and the store. While a replica is paused, its events are queued.
  */
 
 import type { SimulatedReplica } from "../../lab/sim/faults/nemesis.ts";
@@ -28,15 +28,17 @@ export class SimReplica implements SimulatedReplica {
   readonly store = new SimStore();
   readonly #cluster: LogCluster;
   readonly #observer: Observer;
-  /** Whether the process should run. A replica that may join later runs only once it is asked to. */
+  /**
+   * Whether this replica's process should be running. For a spare replica, it becomes true when the operator adds it.
+   */
   shouldRun: boolean;
   incarnation = 0;
   #raft: Raft | undefined;
   leaseServer = new LeaseServer(this);
-  /** The sessions that lease holders began with this process. */
+  /** The lease sessions that holders have opened with this replica since it last started. */
   readonly sessions = new Set<LeaseSession>();
   #copier: Copier;
-  /** Pending reads, and the index that each of them must see. */
+  /** Pending reads by id, each with the minimum log index that its result must reflect. */
   readonly #reads = new Map<number, number>();
 
   constructor(id: ReplicaId, cluster: LogCluster, rate: number, syncMs: number) {
@@ -120,19 +122,22 @@ export class SimReplica implements SimulatedReplica {
     );
   }
 
-  /** Request a read index. It must cover everything that any replica has delivered so far. */
+  /** Asks the Raft core for a read index, which must cover every entry that any replica has delivered so far. */
   read(id: number): void {
     if (this.#raft === undefined) return;
     this.#reads.set(id, this.#cluster.invariants.deliveredMax);
     this.handle({ kind: "read", id });
   }
 
-  /** `source` is the channel through which the input arrived. By default each input has its own. */
+  /**
+   * Queues an input for the Raft core. Inputs with the same `source` channel stay in order; by default each input has
+   * its own.
+   */
   handle(input: Input, source: object = input): void {
     this.machine.deliver(() => this.step(input), source);
   }
 
-  /** Let the core handle the input at once, as part of the process's current event. */
+  /** Passes an input to the Raft core immediately, checks the invariants, and carries out the resulting effects. */
   step(input: Input): void {
     const { schedule, invariants, broken } = this.#cluster;
     const raft = this.running;
@@ -208,12 +213,12 @@ export class SimReplica implements SimulatedReplica {
     this.#cluster.onEffect(this, effect);
   }
 
-  /** Schedules `run` in the replica's current process. It does not run if that process ends first. */
+  /** Schedules `run` after `ms`. It is cancelled if the replica crashes first. */
   later(ms: number, run: () => void): void {
     this.#cluster.schedule.runOn(this.machine, ms, "timer", run);
   }
 
-  /** The recovering mark is removed from disk after a delay. */
+  /** Clears the "recovering" mark from the disk after a random delay, and then tells the Raft core. */
   #finishRecovery(): void {
     const { schedule, invariants } = this.#cluster;
     this.later(schedule.random() * schedule.pick([2, 100]), () => {
@@ -229,7 +234,7 @@ export class SimReplica implements SimulatedReplica {
     if (base !== undefined) this.later(0, () => this.step({ kind: "compacted", base }));
   }
 
-  /** Remove the mark once the log durably continues after the store's snapshot. */
+  /** Clears the disk's "behind" mark once the log on disk continues from the snapshot in the state store. */
   #clearBehindMark(): void {
     const { disk, store } = this;
     if (!disk.behind || store.copying || this.#copier.isActive) return;
@@ -246,7 +251,7 @@ export class SimReplica implements SimulatedReplica {
   #fetch(peer: ReplicaId, from: LogIndex): void {
     const { schedule } = this.#cluster;
     this.later(0.5 + schedule.random() * 10, () => {
-      // Entries that were compacted meanwhile are missing.
+      // If the requested entries have been compacted meanwhile, return none.
       const at = from - 1 - this.disk.base.index;
       const entries = at < 0 ? [] : this.disk.entries.slice(at, at + schedule.between(1, 64));
       this.step({ kind: "fetched", peer, from, entries });

@@ -1,4 +1,7 @@
-/** What a replica loses in a crash besides its unfinished writes, and how its next start handles the rest. */
+/**
+ * Simulates the loss of a replica's log or state store in a crash, and rebuilds the replica's log view at its next
+ * start.
+ */
 
 import type { Coverage } from "../../lab/sim/world/coverage.ts";
 import { assert } from "../../src/lib/assert.ts";
@@ -17,7 +20,7 @@ export function loseData(
   coverage: Coverage,
 ): void {
   if (what === "nothing") return;
-  // A store is useless while a snapshot has been only partly copied into it.
+  // A state store with a half-copied snapshot is useless, so it is discarded even if only the log was lost.
   if (what !== "log" || store.copying) store.lose();
   if (what === "store") coverage.reached("only a store was lost");
   else disk.wipe(store.index > 0 ? store.included : zeroBase);
@@ -26,8 +29,8 @@ export function loseData(
 }
 
 /**
- * A snapshot was installed, but a crash came before the log was reset to continue after it. The mark on disk
- * distinguishes this from a damaged log.
+ * At startup, resets the log to continue after the store's snapshot, if a crash came between installing the snapshot
+ * and resetting the log. The disk's "behind" mark distinguishes this case from a damaged log.
  */
 export function joinLogToState(disk: LogDisk, store: SimStore, { coverage }: LogCluster): void {
   if (store.copying || store.index <= disk.base.index) return;
@@ -38,7 +41,7 @@ export function joinLogToState(disk: LogDisk, store: SimStore, { coverage }: Log
   } else assert(disk.doubtful, "the store is not ahead of the log");
 }
 
-/** The log as the core sees it, with a random part of its end in memory. */
+/** Builds the Raft core's view of the log from the disk, with a random number of the last entries cached in memory. */
 export function logViewOf(
   disk: LogDisk,
   { schedule, tailBytes, broken, bootstrapIds: ids }: LogCluster,

@@ -1,6 +1,6 @@
 /**
- * Rules that a history can break on purpose, from outside the core, to check that the invariants detect it. A
- * check that never fails proves nothing.
+ * Deliberate protocol bugs that a simulated run can inject from outside the Raft core. They show that the invariant
+ * checks work, because a check that never fails proves nothing.
  */
 
 import {
@@ -16,48 +16,56 @@ import type { LogCluster } from "./cluster.ts";
 import type { SimReplica } from "./replica.ts";
 
 export const brokenRules = [
-  /** A cut tail may lose a term or a vote. */
+  /** Deliberate bug: a crash that truncates the log's tail may also lose the stored term or vote. */
   "forgets votes",
   /**
-   * A cut tail may lose a membership entry. Rarely detected (once in hundreds of histories), so no test
-   * relies on it.
+   * Deliberate bug: a crash that truncates the log's tail may also lose a membership entry. This is detected only once
+   * in hundreds of runs, so no test relies on it.
    */
   "forgets members",
-  /** Holders measure a lease from when the grant arrives. */
+  /**
+   * Deliberate bug: a holder counts its lease from when the grant arrives, instead of from when it sent the request.
+   */
   "counts from the answer",
-  /** The holders' clocks are slower than the safety margin allows. */
+  /** Deliberate bug: the lease holders' clocks run slower than the safety margin for drift allows. */
   "slow clocks",
-  /** When a connection ends, its leases end at once, before the holder knows. */
+  /** Deliberate bug: the leader ends a lease as soon as its connection closes, before the holder knows. */
   "ends with its connection",
-  /** A new leader does not wait for the leases of former leaders. */
+  /** Deliberate bug: a new leader does not wait for the leases granted by former leaders to expire. */
   "does not wait",
-  /** A leader does not notice that its disk hangs. */
+  /** Deliberate bug: a leader does not notice that its disk hangs. */
   "leads with a hung disk",
-  /** A replica that lost its log starts as if it were new. */
+  /** Deliberate bug: a replica that lost its log starts as if it were new, instead of recovering first. */
   "starts as if new",
-  /** A leader changes the members before it has committed an entry of its own term (the bug of 2015). */
+  /**
+   * Deliberate bug: a leader changes the membership before it has committed an entry of its own term. This flaw in
+   * Raft's single-server changes was found in 2015.
+   */
   "changes before its term",
-  /** A change does not wait for the previous one. */
+  /** Deliberate bug: a membership change starts before the previous one is committed. */
   "changes at once",
-  /** Learners are counted like voters. */
+  /** Deliberate bug: learners count toward a majority as if they were voters. */
   "learners count",
-  /** A promoted member is counted only once its promotion is committed. */
+  /**
+   * Deliberate bug: a promoted learner counts as a voter only once its promotion is committed, not once it is appended.
+   */
   "counts by the old members",
-  /** If the log does not contain the members, the bootstrap members are assumed. */
+  /** Deliberate bug: a replica whose log does not record the membership assumes the group's initial membership. */
   "believes the bootstrap members",
   /**
-   * A barrier does not wait for a membership change in progress. Rarely detected, so no test relies on it.
+   * Deliberate bug: the leader lets a replica that lost its log rejoin while a membership change is in progress. This
+   * is rarely detected, so no test relies on it.
    */
   "recovers amid a change",
   /**
-   * A barrier needs only a majority. Rarely detected (once in thousands of histories with five members), so
-   * no test relies on it.
+   * Deliberate bug: the leader lets a replica that lost its log rejoin after hearing from only a majority, instead of
+   * all other voters. This is detected once in thousands of runs with five members, so no test relies on it.
    */
   "recovers by a majority",
 ] as const;
 export type BrokenRule = (typeof brokenRules)[number];
 
-/** Called after a step of a replica. */
+/** Injects the run's deliberate bug by tampering with a leader's state. It is called after each step of a replica. */
 export function breakRule(raft: Raft, cluster: LogCluster): void {
   const { leaderState } = raft;
   if (leaderState === undefined) return;
@@ -76,12 +84,15 @@ function forgetPromotion(raft: Raft, leaderState: LeaderState): void {
   for (const [id, progress] of leaderState.progress) progress.voter = isVoter(before, id);
 }
 
-/** Request a change from a leader. If a rule is broken, begin the change without waiting. */
+/**
+ * Asks a leader for a membership change. With one of the deliberate membership bugs, it appends the change even when
+ * the leader should wait.
+ */
 export function askForChange({ broken }: LogCluster, leader: SimReplica, change: MembershipChange): void {
   const { running: raft } = leader;
   const { log, commit, leaderState } = raft;
   const begun = leaderState !== undefined && commit >= leaderState.termStartIndex;
-  // The first entry of a term does not change the members.
+  // A membership entry at the start of the term only repeats the members, so it is not a change in progress.
   const changing = log.membersFrom > Math.max(commit, leaderState?.termStartIndex ?? 0);
   const early =
     (broken === "changes before its term" && !begun && !changing) ||

@@ -1,8 +1,9 @@
 /**
- * `node test/cluster/run.ts --seed 7` runs one history and prints its trace. `--seeds 1000` runs that many,
- * from `--from` on (default 1), and prints each failure with the command that replays it, and the counters at
- * the end. `--members 5`, `--changes yes`, `--no-faults` and `--broken RULE` (see rule-breaker.ts) select
- * what to run.
+ * Runs the Raft simulation from the command line.
+ * - `node test/cluster/run.ts --seed 7` runs one simulated history, and prints its trace.
+ * - `--seeds 1000` runs that many seeds, starting at `--from` (default 1). It prints each failure with the command that
+ *   replays it, and the coverage counters at the end.
+ * - `--members 5`, `--changes yes`, `--no-faults` and `--broken RULE` (see rule-breaker.ts) select what to simulate.
  */
 import { parseArgs } from "node:util";
 import { Coverage } from "../../lab/sim/world/coverage.ts";
@@ -15,7 +16,7 @@ const { values } = parseArgs({
     seeds: { type: "string" },
     from: { type: "string", default: "1" },
     members: { type: "string" },
-    /** `yes`: only histories with membership changes. Any other value: only histories without. */
+    /** With `yes`, every run has membership changes. With any other value, none has. */
     changes: { type: "string" },
     "no-faults": { type: "boolean", default: false },
     broken: { type: "string" },

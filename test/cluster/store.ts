@@ -1,8 +1,7 @@
 /**
- * A replica's simulated store, as far as the log is concerned: the last entry that it includes durably, and
- * copying snapshots of other replicas into it. A copy takes time. It fails if either replica dies or their
- * connection is cut, and then begins again. The snapshot is installed *before* the log is told, and a crash
- * may happen in between.
+ * Simulates a replica's state store, reduced to what the log needs: the last entry that it has durably applied, and
+ * copying a snapshot from another replica. A copy takes time. It fails and starts over if either replica crashes or
+ * their link is cut. The snapshot is installed *before* the Raft core is told, and a crash may happen in between.
  */
 import { present } from "../../src/lib/assert.ts";
 import { logIndex } from "../../src/lib/units.ts";
@@ -11,18 +10,18 @@ import type { LogCluster } from "./cluster.ts";
 import { baseAt } from "./disk.ts";
 import type { SimReplica } from "./replica.ts";
 
-/** The durable content. */
+/** The durable content of a simulated replica's state store. */
 export class SimStore {
-  /** The last entry that the state includes; index 0 for none. */
+  /** The index and term of the last log entry applied to this store. The index is 0 if there is none. */
   included: LogBase = baseAt(0, 0);
-  /** A copy has begun and is not installed yet. */
+  /** Whether a snapshot is being copied into this store, and has not been installed yet. */
   copying = false;
 
   get index(): number {
     return this.included.index;
   }
 
-  /** Apply the entry at `index`. Entries that are delivered again change nothing. */
+  /** Records that the entries up to `index` are applied. Applying an entry a second time changes nothing. */
   apply(index: number, term: number): void {
     if (index > this.index) this.included = baseAt(index, term);
   }
@@ -34,8 +33,8 @@ export class SimStore {
 }
 
 /**
- * The store includes delivered entries with some delay. The log is occasionally compacted up to what the store
- * includes. Returns the new base if the log was compacted.
+ * Applies delivered entries to the state store, sometimes only some of them, to simulate delayed flushes. Occasionally
+ * compacts the log, at most up to what the store has applied. Returns the log's new base if it was compacted.
  */
 export function applyAndCompact(
   cluster: LogCluster,
@@ -58,11 +57,14 @@ export function applyAndCompact(
   return base;
 }
 
-/** Copies a snapshot for one incarnation of a replica. */
+/**
+ * Copies a snapshot from another replica into this replica's state store. Each restart of the replica gets a new
+ * copier.
+ */
 export class Copier {
   readonly #cluster: LogCluster;
   readonly #replica: SimReplica;
-  /** The snapshot must include this index. */
+  /** The minimum log index that the copied snapshot must include. */
   #through = 0;
   #active = false;
 
@@ -75,10 +77,10 @@ export class Copier {
     return this.#active;
   }
 
-  /** The log cannot continue without a snapshot that includes `through`. */
+  /** Starts copying a snapshot that includes the log index `through`, unless a copy is already running. */
   requestSnapshot(through: number): void {
     const { disk, store } = this.#replica;
-    // Accept no snapshot older than the present state.
+    // Never accept a snapshot that is older than this replica's current state.
     this.#through = Math.max(this.#through, through, disk.base.index, store.index);
     if (this.#active) return;
     this.#active = true;
@@ -94,7 +96,7 @@ export class Copier {
     const { id, machine, store } = this.#replica;
     const source = this.#source();
     if (source === undefined) return this.#later(50, () => this.#copy());
-    // The old state is lost when the copy begins, and not earlier.
+    // Discard the old state only now that a source was found and the copy begins.
     store.lose();
     store.copying = true;
     const { incarnation } = source;
@@ -116,8 +118,8 @@ export class Copier {
     );
     const sources = running.filter(({ store }) => store.index >= this.#through);
     if (sources.length > 0) return this.#cluster.schedule.pick(sources);
-    // A replica that has applied enough entries but not yet flushed them. In the end there may be no further entries
-    // that would make it flush, so flush here.
+    // Fall back to a replica that has delivered enough entries but not yet flushed them to its store. Force that flush
+    // here, because at the end of a run no further entry may come to trigger it.
     const source = running.find(
       (each) => each.store.index >= each.disk.base.index && each.running.delivered >= this.#through,
     );

@@ -1,6 +1,6 @@
 /**
- * Checks what replicas promised over all their incarnations: terms never fall, and there is one vote for each
- * term. A replica that lost its disk no longer knows its promises, but this checker does.
+ * Checks each replica's Raft promises across all its restarts: its term never decreases, and it votes at most once per
+ * term. A replica that lost its disk has forgotten its promises, but this checker remembers them.
  */
 import { assert as check } from "../../src/lib/assert.ts";
 import type { ReplicaId } from "../../src/lib/units.ts";
@@ -12,21 +12,24 @@ export function isVote(ballot: Ballot | undefined): boolean {
 }
 
 export class TermPromises {
-  /** `${replica}:${term}` → the candidate that got its durable vote. */
+  /** The candidate that each replica voted for in each term, keyed by `${replica}:${term}`. */
   readonly #votes = new Map<string, ReplicaId>();
-  /** The highest durable term in which each replica has promised anything. */
+  /** For each replica, the highest term in which it has voted, abstained, acknowledged entries or been elected. */
   readonly #promised = new Map<ReplicaId, number>();
-  /** The newest term in which each replica was a candidate, as far as its disk may know. */
+  /** For each replica, the highest term in which it was a candidate. It is forgotten when the replica loses its log. */
   readonly #stood = new Map<ReplicaId, number>();
 
-  /** A vote must be durable before it is sent. */
+  /**
+   * Checks an outgoing vote or vote request: it must be durable before it is sent, and be the only vote in its term.
+   */
   sent(replica: SimReplica, message: Message): void {
     if (message.kind !== "vote-reply" && message.kind !== "vote-request") return;
     if (message.pre || (message.kind === "vote-reply" && message.ballot === "refused")) return;
     const { term, votedFor } = replica.disk.hardState;
     if (message.kind === "vote-reply" && message.ballot === "abstained") {
       check(term >= message.term, () => `an abstention in term ${message.term} left before it was durable`);
-      // If the replica loses its disk again, it may abstain in older terms, but must not recover in one.
+      // Record the term without checking that it is the highest. After another disk loss, the replica may abstain in
+      // older terms, but must not finish recovering in one.
       this.#promised.set(replica.id, Math.max(message.term, this.#promised.get(replica.id) ?? 0));
       return;
     }
@@ -42,8 +45,8 @@ export class TermPromises {
   }
 
   /**
-   * The replica lost its log. A candidacy without a win no longer binds it: the incarnation that could have
-   * won has ended, and everyone who voted for it knows the term.
+   * Called when a replica has lost its log. Forgets its candidacies, because one that did not win no longer binds it:
+   * the process that could have won has ended, and everyone who voted for it knows the term.
    */
   forgot(id: ReplicaId): void {
     this.#stood.delete(id);
@@ -58,8 +61,8 @@ export class TermPromises {
   }
 
   /**
-   * A replica that had lost its log has recovered. It must not be able to vote again in a term in which it
-   * may have voted.
+   * Called when a replica has recovered from the loss of its log. Checks that it cannot vote again in a term in which
+   * it may already have voted.
    */
   recovered({ id, disk }: SimReplica): void {
     const promised = this.#promised.get(id) ?? 0;
@@ -69,7 +72,7 @@ export class TermPromises {
     check(!free, () => `${id} recovered in term ${term}, and could vote there again`);
   }
 
-  /** The leader of a term must have votes from a majority in that term. */
+  /** Checks that a newly elected leader really has the votes of a majority in its term. */
   elected(leader: ReplicaId, term: number, voters: readonly ReplicaId[]): void {
     const votes = voters.filter(
       (voter) => voter === leader || this.#votes.get(`${voter}:${term}`) === leader,

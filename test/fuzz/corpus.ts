@@ -1,6 +1,6 @@
 /**
- * Valid encodings of every format, as input for mutations. They come from a small market that contains every kind of
- * row.
+ * The fuzzer's seed corpus: valid encodings of every binary format, which it then mutates. They come from a small
+ * market that contains every kind of row.
  */
 
 import {
@@ -35,7 +35,7 @@ export function bytesOf(write: (writer: ByteWriter) => void): Uint8Array {
   return writer.finish();
 }
 
-/** A frame as decoders get it: its kind, then its body. */
+/** Encodes a frame in the form that decoders receive: one byte for its kind, then its body. */
 function frame<T>({ kind, write }: Outgoing<T>, content: T): Uint8Array {
   return bytesOf((writer) => {
     writer.u8(kind);
@@ -82,7 +82,7 @@ export interface History {
   readonly replies: readonly Uint8Array[];
 }
 
-/** A market after all these commands, with the encoded commands and replies. */
+/** Runs the sample commands on a new market. Returns that market, with the encoded commands, batches and replies. */
 export function history(): History {
   const shop = openShop();
   const encoded = commands.map(encodeCommand);
@@ -104,7 +104,7 @@ function counted<T>(rows: readonly T[], write: (writer: ByteWriter, row: T) => v
   });
 }
 
-/** The rows of each table, as replicas send them. */
+/** Encodes the rows of each table, and the whole state, as replicas send them to each other. */
 export function rowsOf({ market, orders, cancellations, keyAnswers }: Shop) {
   const state = marketState(market);
   return {
@@ -123,7 +123,7 @@ export function hellos(cluster: string): Uint8Array[] {
   );
 }
 
-/** Messages from front-ends and catalogs to a replica. */
+/** Returns sample encoded frames of the requests that front-ends, catalogs and snapshot copiers send to a replica. */
 export function requestFrames({ commands: encoded }: Pick<History, "commands">): Uint8Array[] {
   const filter = { item: "Lamp", customer: "c", reference: "r" } as const;
   const queries = [
@@ -154,7 +154,7 @@ export function requestFrames({ commands: encoded }: Pick<History, "commands">):
   ];
 }
 
-/** Messages from replicas and catalogs. */
+/** Returns sample encoded frames of the replies and notifications that replicas and catalogs send. */
 export function replyFrames({ replies, shop }: Pick<History, "replies" | "shop">): Uint8Array[] {
   const { items, orders, state } = rowsOf(shop);
   const failed: FailureCode = "unavailable";

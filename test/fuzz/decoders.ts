@@ -1,7 +1,7 @@
 /**
- * Decoders of messages and files must either accept their input or throw `DecodeError`. They must not throw other
- * errors, nor loop or allocate memory as a number in the input says. Accepted data must be usable: a state can be
- * restored, an entry applied.
+ * Fuzz targets for the decoders of messages and files. A decoder must either accept its input or throw `DecodeError`.
+ * It must not throw any other error, nor trust a length in the input when it loops or allocates memory. Accepted data
+ * must be usable: a decoded state can be restored, and a decoded entry can be applied.
  */
 
 import fc from "fast-check";
@@ -31,7 +31,9 @@ function readRows(bytes: Uint8Array): void {
 
 const { submissions, outcomes, feedItems, change } = serviceFrames;
 
-/** How each kind of frame is read, with nested data that the wire layer does not interpret. */
+/**
+ * The decoder for each kind of frame. It also decodes nested payloads that the wire layer passes on as opaque bytes.
+ */
 const frameReaders = new Map<number, (body: ByteReader) => unknown>([
   ...Object.values(serviceFrames).map(({ kind, read }) => [kind, read] as const),
   [submissions.kind, (body) => submissions.read(body).map(({ command }) => decodeCommand(command))],
@@ -43,14 +45,17 @@ const frameReaders = new Map<number, (body: ByteReader) => unknown>([
   [change.kind, (body) => readRows(change.read(body).rows)],
 ]);
 
-/** Decodes a frame as the ends of a connection do. */
+/** Decodes a frame's body according to its kind, as the receiving end of a connection does. */
 function readFrame(kind: number, body: ByteReader): void {
   const read = frameReaders.get(kind);
   if (read === undefined) readMessage(copyRequests, kind, body);
   else read(body);
 }
 
-/** Random fields as in Raft messages, in any number and order, so that new fields of the codec are covered too. */
+/**
+ * Generates random varints and byte strings like the fields of Raft messages. Their number and order are random too, so
+ * that fields added to the codec later are also covered.
+ */
 const fields = fc
   .array(
     fc.oneof(
@@ -74,7 +79,7 @@ const message = fc.tuple(fc.integer({ min: 30, max: 48 }), fields).map(([kind, b
   return Uint8Array.of(kind, ...body);
 });
 
-/** Throws `DecodeError` for invalid messages. */
+/** Decodes a frame as a Raft message. Throws `DecodeError` if it is invalid. */
 export function readRaftFrame(kind: number, body: ByteReader): void {
   readRaftMessage(kind, body, { id: replicaId(2), incarnation: 1 }, replicaId(3));
 }
@@ -93,7 +98,7 @@ function decodeAndRestore(reader: ByteReader): void {
   shop.run([{ kind: "tick" }]);
 }
 
-/** A row of the market, after a byte that selects its kind. */
+/** Decodes one table row. The first byte selects the table. */
 function readRow(reader: ByteReader): void {
   const readers = [itemsTable.row.read, orderRow.read, cancellationRow.read, schema.answer.read];
   readers[reader.u8() % readers.length]?.(reader);

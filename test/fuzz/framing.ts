@@ -1,6 +1,6 @@
 /**
- * The framing of the internal wire protocol, for arbitrary bytes in arbitrary pieces: complete frames are delivered,
- * invalid data closes the connection.
+ * Fuzzes the framing of the internal wire protocol with arbitrary bytes, split at arbitrary points. Complete frames
+ * must be delivered, and invalid data must close the connection.
  */
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
@@ -10,7 +10,7 @@ import { Connection } from "../../src/lib/net/connection.ts";
 import { bytesOf } from "./corpus.ts";
 import { cutUp } from "./mutations.ts";
 
-/** The parts of a socket that a connection uses. */
+/** A fake socket with only the members that `Connection` uses. */
 class FakeSocket extends EventEmitter {
   destroyed = false;
   readonly writableLength = 0;
@@ -27,7 +27,7 @@ class FakeSocket extends EventEmitter {
   }
 }
 
-/** A frame as sent: with its length. */
+/** Prepends the 32-bit length that a frame has on the wire. */
 export function withLengthPrefix(frame: Uint8Array): Uint8Array {
   return bytesOf((writer) => {
     writer.u32(Math.max(0, frame.length - 1));
@@ -35,7 +35,7 @@ export function withLengthPrefix(frame: Uint8Array): Uint8Array {
   });
 }
 
-/** Whether a connection stays open when these bytes arrive, cut `at` these places. */
+/** Feeds the bytes to a connection, split at the positions `at`. Returns whether the connection stayed open. */
 export function receive(
   bytes: Uint8Array,
   at: readonly number[],

@@ -9,22 +9,22 @@ import { formatReport, runPlan } from "./plan.ts";
 const depth = process.env.BAZAAR_TEST_DEPTH === "full" ? 1 : 0.1;
 
 /**
- * This runs at most a sixteenth of a full run's cases; only the full run reports times. `ms` is divided among all
- * targets, and leaves each decoder about half a minute, so that a busy machine cuts none short.
+ * Runs at most a sixteenth of a full run's cases, and leaves out the timing checks. The time budget `ms` is divided
+ * among all targets. It gives each decoder about half a minute, so that even a busy machine finishes all cases.
  */
 const plan = { seed: 1, share: 0.0625 * depth, ms: 2_400_000, skip: ["crowding", "store/sqlite-copies"] };
 
 const reports = await runPlan(plan, () => {});
 
-describe("fuzzed input", () => {
+describe("a short fuzzing run with a fixed seed", () => {
   for (const report of reports) {
-    test(`never crashes the code that reads it: ${report.target}`, () => {
+    test(`fuzzed input never crashes the target ${report.target}`, () => {
       assert.ok(report.count > 0);
       assert.deepEqual(report.failures, [], formatReport(report));
     });
   }
 
-  test("reaches the planned number of cases", () => {
+  test("the short fuzzing run covers at least the planned number of requests, frames, texts and disks", () => {
     for (const [unit, least] of [
       ["requests", 2_000],
       ["frames", 50_000],

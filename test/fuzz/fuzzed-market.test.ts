@@ -10,13 +10,13 @@ function note(ledger: Ledger, delta: number, headers: Record<string, string>) {
   );
 }
 
-test("the fuzzer's ledger counts a change whose only answer is a replayed one", () => {
+test("the fuzzer's record of expected stock counts a stock change even if its only reply is marked as replayed", () => {
   const ledger = new Ledger();
   note(ledger, 5, { "idempotency-key": "one", "idempotent-replayed": "true" });
   assert.equal(ledger.adjustment(2), 5);
 });
 
-test("the fuzzer's ledger counts a change once for each key, with or without quotes", () => {
+test("the fuzzer's record of expected stock counts a stock change once per idempotency key, whether or not the key is quoted", () => {
   const ledger = new Ledger();
   note(ledger, 5, { "idempotency-key": "one" });
   note(ledger, 5, { "idempotency-key": '"one"', "idempotent-replayed": "true" });
@@ -24,7 +24,7 @@ test("the fuzzer's ledger counts a change once for each key, with or without quo
   assert.equal(ledger.adjustment(2), 3);
 });
 
-test("the fuzzer's ledger ignores an accepted PATCH with an empty body", () => {
+test("the fuzzer's record of expected stock ignores an accepted PATCH with an empty body", () => {
   const ledger = new Ledger();
   const [headers, body] = [new Map([["idempotency-key", "one"]]), Buffer.from('{"data":{"id":2}}')];
   ledger.noteChange({ body: Buffer.alloc(0) }, { status: 200, headers, body, closes: false });

@@ -1,6 +1,6 @@
 /**
- * The market that the fuzzer uses, and the state that fuzzing must not change: its processes, its sums and its
- * memory.
+ * Starts the market that the fuzzer targets, and observes what fuzzing must not disturb: that its processes keep
+ * running, its stock adds up, and its memory stays bounded.
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -14,7 +14,10 @@ import type { Reply } from "./replies.ts";
 import type { FuzzRequest } from "./requests.ts";
 
 const initialStock = 1_000_000_000;
-/** The market's items, without names that differ only in case, and without the last one, which must not exist. */
+/**
+ * The market's initial items. "lamp" is left out because it differs from "Lamp" only in case, and "Nothing" because it
+ * must not exist.
+ */
 const marketItems = itemNames
   .filter((name) => name !== "lamp" && name !== "Nothing")
   .map((name, i) => ({
@@ -90,20 +93,26 @@ async function everyOrder(fuzzed: FuzzedMarket): Promise<ShownOrder[]> {
   }
 }
 
-/** The effects that replies have confirmed. */
+/**
+ * Records the orders, new items and stock changes that replies have confirmed, to compare them with the market
+ * afterwards.
+ */
 export class Ledger {
   readonly placed = new Set<number>();
   readonly added = new Set<number>();
-  /** Orders and items that may have been added: their requests had no answer, or an unknown outcome. */
+  /**
+   * The number of orders and items that may or may not have been added, because their requests got no answer or an
+   * unknown outcome.
+   */
   unknown = 0;
-  /** The units that changes added or removed, by item. */
+  /** The net units that PATCH requests added to each item's stock, keyed by item id. */
   readonly #adjusted = new Map<number, number>();
-  /** The idempotency keys of the changes in `#adjusted`. */
+  /** The idempotency keys of the stock changes that `#adjusted` already includes. */
   readonly #keys = new Set<string>();
-  /** Whether a change had no answer, so that stocks cannot be compared. */
+  /** Whether a stock change has an unknown outcome, in which case stock levels cannot be checked. */
   unsure = false;
 
-  /** Record the body of a successful POST. */
+  /** Records the orders and items that the reply to a successful POST confirms. */
   note(body: Buffer): void {
     const { data } = JSON.parse(body.toString()) as { readonly data?: unknown };
     for (const one of Array.isArray(data)
@@ -117,8 +126,9 @@ export class Ledger {
   }
 
   /**
-   * Record the result of a change of an item, once for each key. `Idempotent-Replayed` does not show whether it is
-   * known already: after a change of leader, the front-end repeats requests by itself.
+   * Records the result of a PATCH of an item, once per idempotency key. The `Idempotent-Replayed` header cannot
+   * identify duplicates here: after a leader change, the front-end retries by itself, so even the first reply may be a
+   * replay.
    */
   noteChange({ body }: Pick<FuzzRequest, "body">, reply: Reply): void {
     if (reply.status === 504) this.unsure = true;
@@ -131,12 +141,12 @@ export class Ledger {
     this.#adjusted.set(data.id, this.adjustment(data.id) + delta);
   }
 
-  /** The units that changes have added to an item, less those they have removed. */
+  /** Returns the net units that PATCH requests have added to an item's stock. */
   adjustment(id: number): number {
     return this.#adjusted.get(id) ?? 0;
   }
 
-  /** Compare the confirmed effects with the market's state. */
+  /** Compares the recorded effects with the market's actual orders and stock. Returns a message for each difference. */
   async differences(fuzzed: FuzzedMarket): Promise<string[]> {
     const found: string[] = [];
     const orders = await everyOrder(fuzzed);

@@ -1,4 +1,4 @@
-/** Valid and unusual parts of a request's head: paths, queries and header lines. */
+/** Generators of valid and malformed paths, query strings and header lines for fuzzed HTTP requests. */
 import fc from "fast-check";
 import { anyCharacter } from "../../src/lib/characters.test-support.ts";
 import { mostly, words } from "./mutations.ts";
@@ -20,7 +20,10 @@ export const segments: fc.Arbitrary<string> = mostly(
   ),
 );
 
-/** Percent-encodes a text. Half a surrogate pair cannot be escaped, so it is sent as the invalid UTF-8 that it would be. */
+/**
+ * Percent-encodes a text. A lone surrogate cannot be encoded, so a text with one is replaced by a surrogate's invalid
+ * UTF-8 bytes.
+ */
 function percentEncode(text: string): string {
   return text.isWellFormed() ? encodeURIComponent(text) : "%ED%A0%80";
 }
@@ -53,7 +56,9 @@ const queryValues: Readonly<Record<string, readonly string[]>> = {
   customer: ["c-1"],
 };
 
-/** A query for a call with these parameters: none, some of them, or invalid ones. */
+/**
+ * Generates query strings for a route that accepts the parameters `known`: empty ones, valid ones, and invalid ones.
+ */
 export function queries(known: readonly string[]): fc.Arbitrary<string> {
   const one = (name: string): fc.Arbitrary<string> =>
     mostly(
@@ -61,7 +66,7 @@ export function queries(known: readonly string[]): fc.Arbitrary<string> {
       4,
       fc.constantFrom(...awkwardValues),
     ).map((value) => `${name}=${value}`);
-  // Waiting for a position that never comes takes seconds, so few requests do that.
+  // Leave out `atLeast`, because a read that waits for a log position that never comes takes seconds.
   const names = known.filter((name) => name !== "atLeast");
   const right = names.length === 0 ? fc.constant("") : fc.constantFrom(...names).chain(one);
   const several = fc.array(right, { maxLength: 3 }).map((parts) => parts.join("&"));
@@ -124,7 +129,7 @@ export const typeLines: fc.Arbitrary<readonly string[]> = mostly(
   ),
 );
 
-/** Lines that do not affect where the request ends. */
+/** Unusual header lines that do not affect where the request's body ends. */
 export const otherLines: fc.Arbitrary<readonly string[]> = mostly(
   fc.constant([]),
   8,
@@ -149,7 +154,7 @@ export const otherLines: fc.Arbitrary<readonly string[]> = mostly(
   ),
 );
 
-/** Heads that a parser must reject, or that are too large. */
+/** Sets of header lines that an HTTP parser must reject, because they are malformed or too large. */
 export const brokenLines: readonly (readonly string[])[] = [
   ["Ho st: x"],
   ["X: a\0b"],

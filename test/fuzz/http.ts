@@ -1,7 +1,7 @@
 /**
- * Many concurrent HTTP conversations with a front-end. Every reply must be well-formed and in order, and every
- * unambiguous request gets one. Finally the market's state is compared with the replies: refused requests must have
- * no effect.
+ * Fuzzes a front-end with many concurrent HTTP connections, each with a sequence of requests (a conversation). Every
+ * reply must be well-formed and in order, and every unambiguously framed request must get one. Finally, the market's
+ * state is compared with the replies: refused requests must have had no effect.
  */
 import assert from "node:assert/strict";
 import { connect } from "node:net";
@@ -16,10 +16,13 @@ const answerWithinMs = 40_000;
 const lanes = 16;
 /** The average number of requests on one connection. */
 const requestsPerConversation = 6;
-/** Maximum growth of each process after the first tenth of the run: caches and heaps fill up early, leaks continue. */
+/**
+ * How much each process's memory may grow after the first tenth of the run. Caches and heaps fill up early, so later
+ * growth indicates a leak.
+ */
 const memoryGrowthMiBMax = 192;
 
-/** Everything received until the server closes the connection, even if it resets it. */
+/** Sends the pieces over a new connection, and returns all bytes received until the server closes or resets it. */
 export async function sendAndReceive(
   port: number,
   pieces: readonly Uint8Array[],
@@ -31,7 +34,7 @@ export async function sendAndReceive(
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     socket.on("data", (chunk) => received.push(chunk));
     socket.on("error", () => undefined);
-    // The server ends its side after its last reply.
+    // The server half-closes the connection after its last reply.
     socket.once("end", () => resolve());
     socket.once("close", () => resolve());
     const timer = setTimeout(
@@ -56,7 +59,7 @@ interface Tally {
   readonly statuses: Map<number, number>;
 }
 
-/** Adds the sent requests to the error message. */
+/** Runs a conversation. If it fails, adds the requests that were sent to the error message. */
 async function withRequestsInError(
   given: Conversation,
   run: (given: Conversation) => Promise<void>,

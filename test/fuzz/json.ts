@@ -1,6 +1,6 @@
 /**
- * JSON that almost matches a schema. It is generated from the schema, with numbers at and just beyond its bounds, and
- * sometimes one error, in the value or in the text.
+ * Generates JSON that almost matches a schema. Numbers lie at and just beyond the schema's bounds, and sometimes there
+ * is one error, either in a value or in the JSON syntax.
  */
 import fc from "fast-check";
 import { anyCharacter } from "../../src/lib/characters.test-support.ts";
@@ -35,7 +35,7 @@ const awkwardValues: readonly unknown[] = [
   ...[0, -0, -1, 0.5, 1e21, 1e-7, 2 ** 53, -(2 ** 53), 1_000_001, 1_000_000_000_001, Number.MAX_VALUE],
 ];
 
-/** Any value of a wrong type, at any depth. */
+/** Generates arbitrary JSON values, to put where the schema expects another type. */
 const anyJsonValue: fc.Arbitrary<unknown> = fc.oneof(
   fc.constantFrom(...awkwardValues),
   fc.constantFrom(...awkwardTexts),
@@ -93,7 +93,7 @@ function objects(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown
   return mostly(record, 8, wrong);
 }
 
-/** Values that usually satisfy `schema`. `texts`: the most frequent strings. */
+/** Generates values that usually satisfy `schema`. Most strings are picked from `texts`. */
 export function fromSchema(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown> {
   const alternatives = schema.oneOf ?? (schema.allOf as Schema[] | undefined)?.[0]?.anyOf;
   if (Array.isArray(alternatives)) {
@@ -124,7 +124,7 @@ export function fromSchema(schema: Schema, texts: readonly string[]): fc.Arbitra
   }
 }
 
-/** One error in a JSON text, at this place. */
+/** A function that introduces one error into a JSON text, at the offset `at` if it needs a position. */
 type Damage = (text: string, at: number) => string | Buffer;
 
 const inPlaceOfANumber =
@@ -164,7 +164,7 @@ const damages: readonly Damage[] = [
   withBytes(0xf5, 0x80, 0x80, 0x80),
 ];
 
-/** Encodes values, usually as valid JSON. */
+/** Serialises generated values as JSON, and corrupts one in five of the texts. */
 export function jsonBytes(values: fc.Arbitrary<unknown>): fc.Arbitrary<Buffer> {
   const text = values.map((value) => JSON.stringify(value) ?? "");
   const damaged = fc.tuple(text, fc.constantFrom(...damages), fc.nat(200)).map(([whole, damage, place]) => {

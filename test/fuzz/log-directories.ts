@@ -1,8 +1,10 @@
 /**
- * Damaged log directories: flipped bits, zeroed, swapped and misplaced sectors, truncated, stale and missing files.
- * Opening one must either report damage and change nothing, or return the log as it was after some write, and report
- * if that was not the last write. There is one exception that a log cannot detect: if its end was erased completely,
- * it looks like a log that ended there. The vote is therefore stored in a second place.
+ * Fuzzes the write-ahead log with damaged directories: flipped bits; zeroed, swapped and misplaced sectors; and
+ * truncated, stale and missing files. Opening such a directory must have one of two results. Either it reports the
+ * damage and changes nothing, or it returns the log as it was after some write, and reports if later writes were lost.
+ *
+ * One case is undetectable: a log whose end was erased completely looks like a log that ended there. That is why the
+ * vote is also stored in a second place.
  */
 import assert from "node:assert/strict";
 import fc from "fast-check";
@@ -27,7 +29,9 @@ const sectorBytes = 512;
 const identity = { cluster: "fuzzed", replica: replicaId(2) };
 type Image = ReadonlyMap<string, Uint8Array>;
 
-/** The content of the log after a write: the term and payload of each entry by index, and the vote. */
+/**
+ * The expected content of the log after a write: each entry's term and payload by index, the last index, and the vote.
+ */
 interface State {
   readonly entries: ReadonlyMap<number, string>;
   readonly last: number;
@@ -36,7 +40,7 @@ interface State {
 
 interface Disk {
   readonly image: Image;
-  /** An earlier image, as a lost write leaves it. */
+  /** The files as they were a few writes earlier, used to simulate writes that never reached the disk. */
   readonly stale: Image;
   readonly states: readonly State[];
 }
@@ -65,7 +69,10 @@ function after(state: State, write: WalWrite, vote: string): State {
   return { entries, last: first + write.entries.length - 1, vote };
 }
 
-/** Write `i` of a log: three entries, sometimes with a vote, sometimes replacing earlier entries. */
+/**
+ * Builds the `i`-th write of a sample log: three entries, sometimes with a vote, and sometimes replacing earlier
+ * entries.
+ */
 function writeOf(i: number, last: number): WalWrite {
   const from = i % 6 === 5 ? Math.max(1, last - 3) : last + 1;
   const ofTerm = term(1 + Math.floor(i / 4));
@@ -126,7 +133,7 @@ function harm(image: Map<string, Uint8Array>, stale: Image, { kind, file, at, va
   const name = names[file % names.length] ?? "";
   const bytes = image.get(name) ?? new Uint8Array(0);
   const other = image.get(names[value % names.length] ?? "") ?? bytes;
-  // Damage is usually placed within the used part, because segments are preallocated.
+  // Segment files are preallocated, so usually aim the damage at the part that holds data.
   const used = Math.max(1, bytes.findLastIndex((byte) => byte !== 0) + 1);
   const place = value % 8 === 0 ? at % Math.max(1, bytes.length) : at % used;
   if (kind === "flip") bytes[place] = (bytes[place] ?? 0) ^ (1 << (value & 7));
@@ -145,7 +152,7 @@ function harm(image: Map<string, Uint8Array>, stale: Image, { kind, file, at, va
   }
 }
 
-/** The result of `read`, or `undefined` if it reports damage. */
+/** Returns the result of `read`, or `undefined` if it throws one of the expected errors that report damage. */
 async function unlessRefused<T>(read: () => Promise<T>): Promise<T | undefined> {
   try {
     return await read();
@@ -156,7 +163,7 @@ async function unlessRefused<T>(read: () => Promise<T>): Promise<T | undefined> 
   }
 }
 
-/** All entries of the log, read from disk. */
+/** Reads all entries of the log from disk, as "term/payload" texts keyed by index. */
 async function entriesIn(
   wal: WriteAheadLog,
   { firstIndex, lastIndex }: RecoveredLog,
@@ -202,7 +209,7 @@ async function survive(disk: Disk, given: readonly Damage[]): Promise<boolean> {
   return true;
 }
 
-/** New entries must survive the next start. */
+/** Checks that a recovered log is still usable: a newly appended entry must survive reopening it. */
 async function goOn(files: CrashFiles, wal: WriteAheadLog, { lastIndex }: RecoveredLog): Promise<void> {
   const index = logIndex(lastIndex + 1);
   await written(wal, {

@@ -1,10 +1,10 @@
 /**
- * Almost valid bytes: valid encodings with a few changes that typically break decoders. Lengths and counts are
- * varints or 32-bit numbers, so critical values of both are inserted.
+ * Generates almost valid bytes, by applying to valid encodings a few mutations that typically break decoders. Lengths
+ * and counts are encoded as varints or 32-bit numbers, so boundary values of both kinds are inserted.
  */
 import fc from "fast-check";
 
-/** Generates mostly `usual` values, and occasionally an `odd` value. */
+/** Generates a `usual` value `weight` times as often as an `odd` value. */
 export function mostly<T>(usual: fc.Arbitrary<T>, weight: number, odd: fc.Arbitrary<T>): fc.Arbitrary<T> {
   return fc.oneof({ weight, arbitrary: usual }, { weight: 1, arbitrary: odd });
 }
@@ -14,7 +14,7 @@ export const words = (text: string): readonly string[] => text.trim().split(/\s+
 
 interface Mutation {
   readonly kind: (typeof kinds)[number];
-  /** An offset, modulo the length. */
+  /** The byte offset of the mutation, taken modulo the input's length. */
   readonly at: number;
   readonly size: number;
   readonly value: number;
@@ -29,7 +29,10 @@ const mutation: fc.Arbitrary<Mutation> = fc.record({
   value: fc.nat(255),
 });
 
-/** Encoded numbers: varints of every length, including the maximum and overlong ones, and 32-bit numbers. */
+/**
+ * Encoded boundary values to insert: varints of every length, including the maximum and overlong ones, and 32-bit
+ * numbers.
+ */
 const numbers: readonly Uint8Array[] = [
   ...["00", "01", "7f", "8001", "ff7f", "ffff03", "ffffffff07", "8080808010", "ffffffffffffff0f"],
   ...["feffffffffffff0f", "ffffffffffffff7f", "ffffffffffffffffff01", "8000"],
@@ -72,7 +75,7 @@ function mutate(bytes: Uint8Array, { kind, at, size, value }: Mutation, other: U
   }
 }
 
-/** One of these inputs, unchanged or with a few changes; rarely random bytes. */
+/** Generates a member of the corpus with up to five mutations, or occasionally entirely random bytes. */
 export function mutated(corpus: readonly Uint8Array[]): fc.Arbitrary<Uint8Array> {
   const one = fc.constantFrom(...corpus);
   const changed = fc
@@ -81,14 +84,14 @@ export function mutated(corpus: readonly Uint8Array[]): fc.Arbitrary<Uint8Array>
   return mostly(changed, 20, fc.uint8Array({ maxLength: 200 }));
 }
 
-/** Where to split the sent data, in thousandths of its length. */
+/** Generates the positions at which to split sent data into packets, in thousandths of its length. */
 export const cuts: fc.Arbitrary<readonly number[]> = mostly<readonly number[]>(
   fc.constant([]),
   3,
   fc.array(fc.nat(999), { maxLength: 6 }),
 );
 
-/** Splits `bytes` at the given points. */
+/** Splits `bytes` at the given positions, which are in thousandths of its length. */
 export function cutUp(bytes: Uint8Array, at: readonly number[]): Uint8Array[] {
   const places = at.map((share) => Math.floor((bytes.length * share) / 1_000)).sort((a, b) => a - b);
   const bounds = [0, ...places, bytes.length];

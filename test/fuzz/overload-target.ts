@@ -1,8 +1,8 @@
 /**
- * Measures how much an overload affects a well-behaved client: its p99 during the overload, compared with its p99
- * without load in the same run. The limit is twice as long, but at least one time slice of a busy scheduler. The idle
- * latency is measured before and after, and the longer one counts, so that other work on the machine is not blamed on
- * the overload.
+ * Measures how much each overload slows down a well-behaved client, by comparing the client's p99 latency with and
+ * without the overload in the same run. The p99 may double, and may always reach 20 ms, one time slice of a busy
+ * scheduler. The baseline is measured both before and after, and the slower one counts, so that other work on the
+ * machine is not blamed on the overload.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -18,7 +18,7 @@ const slowdownFactorMax = 2;
 const msP99Floor = 20;
 const pauseMs = 1_000;
 
-/** The well-behaved client has a few persistent connections. */
+/** The well-behaved client sends this many requests per second, over a few persistent connections. */
 const perSecond = 100;
 const lanes = 4;
 
@@ -30,8 +30,8 @@ const formatMeasurement = ({ count, failed, p50Ms, p99Ms, maxMs }: Measurement):
   `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, max ${maxMs.toFixed(1)} ms of ${count}, ${failed} failed`;
 
 /**
- * Sends orders and reads at a fixed rate. Latencies count from when a request was due, so that requests delayed by a
- * slow one count as slow too.
+ * Sends orders and reads at a fixed rate, and measures their latency. Latency counts from when a request was due, so
+ * that requests delayed by a slow one count as slow too.
  */
 async function measure(url: string, ms: number): Promise<Measurement> {
   const client = new BazaarClient({ url, resource: "wares", connections: lanes });
@@ -43,7 +43,8 @@ async function measure(url: string, ms: number): Promise<Measurement> {
       const due = started + (number * 1_000) / perSecond;
       await sleep(Math.max(0, due - performance.now()));
       const asked = number % 4 === 0 ? client.order({ name: "Rope", quantity: 1 }) : client.item("Rope");
-      // The client would repeat a failed request.
+      // A request counts as good only if its first attempt succeeded, because the client library silently retries
+      // failures.
       const isGood = await asked.then(
         ({ kind, facts }) => (kind === "placed" || kind === "found") && facts.attempts === 1,
         () => false,
@@ -57,7 +58,10 @@ async function measure(url: string, ms: number): Promise<Measurement> {
   return { ...latencies.summary(), failed };
 }
 
-/** The overload comes from a separate process, so that it does not share an event loop with the measuring client. */
+/**
+ * Measures the client's latency during an overload. The overload runs in a child process, so that it does not share an
+ * event loop with the measuring client.
+ */
 async function measureDuring({ port, url }: FuzzedMarket["market"], { name }: Overload, ms: number) {
   const child = join(import.meta.dirname, "overloads.ts");
   const clients = spawn(process.execPath, [child, name, `${port}`], { stdio: ["pipe", "pipe", "inherit"] });

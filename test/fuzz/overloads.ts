@@ -1,25 +1,28 @@
 /**
- * Load patterns that could keep a front-end from serving well-behaved clients. Each runs until it is stopped and
- * counts what it did. Each is small enough for a few processes, because the tests look for missing limits, not for
- * the faster machine.
+ * Abusive load patterns that could keep a front-end from serving well-behaved clients. Each runs until it is stopped,
+ * and counts its sockets or connections. Each is small enough for a few processes to generate, because the aim is to
+ * find missing limits, not to saturate the machine.
  */
 import { connect, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 
 export interface Overload {
   readonly name: string;
-  /** The unit that is counted. */
+  /** What the overload counts for the report, such as "sockets" or "connections". */
   readonly unit: string;
   /** Runs until `signal` is aborted. */
   run(port: number, signal: AbortSignal, count: () => void): Promise<void>;
 }
 
-/** Below the usual limit of open files, and below the front-end's connection limit. */
+/**
+ * How many slow sockets stay open at once. This is below the usual limit of open files, and the front-end's connection
+ * limit.
+ */
 const slowSockets = 15_000;
 const body = '{"name":"Anvil","quantity":1}';
 const host = "Host: fuzz\r\nContent-Type: application/json\r\n";
 
-/** Resolves when the connection has ended, for whatever reason. */
+/** Opens a connection, and calls `greet` once it is established. Resolves when it has closed, for whatever reason. */
 function dial(port: number, open: Set<Socket>, greet: (socket: Socket) => void): Promise<void> {
   return new Promise((resolve) => {
     const socket = connect(port, "127.0.0.1");
@@ -34,7 +37,7 @@ function dial(port: number, open: Set<Socket>, greet: (socket: Socket) => void):
   });
 }
 
-/** Runs `lanes` loops of `act`, limited to `perSecond` calls in total. */
+/** Calls `act` in `lanes` concurrent loops, at most `perSecond` times a second in total, until `signal` is aborted. */
 async function repeatAtRate(
   lanes: number,
   perSecond: number,
@@ -52,7 +55,10 @@ async function repeatAtRate(
   await Promise.all(Array.from({ length: lanes }, lane));
 }
 
-/** Sockets that send nothing, or one byte a second of a request that never ends. Closed ones are replaced. */
+/**
+ * Creates an overload of many sockets that send nothing, or drip one byte a second of a request that never ends.
+ * Sockets that the server closes are replaced.
+ */
 function slowClientOverload(name: string, says: string): Overload {
   return {
     name,
@@ -82,7 +88,7 @@ function slowClientOverload(name: string, says: string): Overload {
   };
 }
 
-/** Connections that each send one message and wait until the server closes them. */
+/** Creates an overload of connections that each send one message, and wait until the server closes them. */
 function oneMessageOverload(
   name: string,
   unit: string,
@@ -142,7 +148,10 @@ export const overloads: readonly Overload[] = [
   oneMessageOverload("connection churn", "connections", 8, 400, () => ""),
 ];
 
-/** As a program, it runs one overload on the given port until its input ends, then prints how much it did. */
+/**
+ * When run as a program, runs the named overload against the given port until standard input closes, then prints its
+ * count.
+ */
 if (import.meta.main) {
   const [name, port] = process.argv.slice(2);
   const overload = overloads.find((one) => one.name === name);

@@ -1,4 +1,4 @@
-/** Runs all fuzz targets: first those without processes, then those that need a market. */
+/** Runs all fuzz targets: first those that run inside this process, then those that need a running market. */
 import assert from "node:assert/strict";
 import { decoderTargets } from "./decoders.ts";
 import { FuzzedMarket, incarnationsOf } from "./fuzzed-market.ts";
@@ -12,11 +12,14 @@ import { runWireTarget } from "./wire-ports.ts";
 
 export interface Plan {
   readonly seed: number;
-  /** Share of a full run's cases. */
+  /** The fraction of a full run's cases to run, such as 0.1. */
   readonly share: number;
-  /** No target begins a new case after this time. */
+  /**
+   * The time budget of the whole run, which is divided among the targets. A target starts no new case once its part is
+   * used up.
+   */
   readonly ms: number;
-  /** Run only this target. */
+  /** If set, only the fuzz target with this name runs. */
   readonly only?: string;
   readonly path?: string;
   readonly skip?: readonly string[];
@@ -28,7 +31,7 @@ export interface Report extends Result {
   readonly seconds: number;
 }
 
-/** All targets. Some share one market, which starts when the first of them runs. */
+/** Lists all fuzz targets. Those that need a running market get it from `fuzzed`, which starts it on first use. */
 async function allTargets(fuzzed: () => Promise<FuzzedMarket>): Promise<Target[]> {
   const onMarket = (
     name: string,
@@ -65,13 +68,16 @@ async function attempt({ name, unit, run }: Target, budget: Budget): Promise<Rep
   return { target: name, unit, seconds: (performance.now() - started) / 1_000, ...result };
 }
 
-/** Number of cases in a full run, without requests that only measure latency. */
+/** Returns the number of cases in a full fuzzing run, not counting requests that only measure latency. */
 export async function fullCount(): Promise<number> {
   const targets = await allTargets(() => Promise.reject(new Error("not to be run")));
   return targets.reduce((sum, { count }) => sum + count, 0);
 }
 
-/** `tell` is called with each report as it is ready. Rejects immediately if there is no such target. */
+/**
+ * Runs the planned fuzz targets, and calls `tell` with each one's report as it finishes. Rejects immediately if `only`
+ * names no target.
+ */
 export async function runPlan(plan: Plan, tell: (report: Report) => void): Promise<Report[]> {
   const { seed, share, ms, only, path, skip = [] } = plan;
   let fuzzed: Promise<FuzzedMarket> | undefined;
@@ -86,7 +92,8 @@ export async function runPlan(plan: Plan, tell: (report: Report) => void): Promi
   const reports: Report[] = [];
   try {
     for (const target of chosen) {
-      // This target's orders must succeed, and fuzzed requests may have put their items into a sale.
+      // Give the overload target a fresh market: its orders must succeed, and earlier fuzzed requests may have put its
+      // items into a sale.
       if (target.name === "crowding") {
         await (await fuzzed)?.close();
         fuzzed = undefined;

@@ -5,7 +5,7 @@ export interface Reply {
   readonly status: number;
   readonly headers: ReadonlyMap<string, string>;
   readonly body: Buffer;
-  /** Whether the reply announces that the connection will be closed. */
+  /** Whether the reply has the header `Connection: close`. */
   readonly closes: boolean;
 }
 
@@ -28,8 +28,8 @@ function readHead(text: string): { status: number; headers: Map<string, string> 
 }
 
 /**
- * Parses the replies to these requests in order. A reply to HEAD has no body, unless the server did not recognize the
- * method. Interim replies are skipped.
+ * Parses the bytes received on a connection into the replies to these requests, in order. A reply to HEAD has no body,
+ * unless the server did not recognize the method. "100 Continue" replies are skipped.
  */
 export function readReplies(
   bytes: Buffer,
@@ -63,7 +63,9 @@ const statuses = new Set([
   200, 400, 401, 403, 404, 405, 408, 409, 410, 413, 415, 417, 422, 429, 431, 503, 504,
 ]);
 
-/** Errors must have the API's format, and JSON replies must be valid JSON. */
+/**
+ * Asserts that a reply has an expected status, that a JSON body is valid, and that an error has the API's error format.
+ */
 function checkReply({ status, headers, body }: Reply): void {
   assert.ok(statuses.has(status), `status ${status}: ${body.toString().slice(0, 300)}`);
   const type = headers.get("content-type") ?? "";
@@ -84,7 +86,7 @@ function checkReply({ status, headers, body }: Reply): void {
   if (status === 405) assert.ok((headers.get("allow") ?? "").length > 2, "a 405 says what is allowed");
 }
 
-/** Refused orders of a batch have the same error format as single ones. */
+/** Asserts that each refused order in a batch reply has the same error format as a single refused order. */
 function checkBatchResults(data: unknown): void {
   if (!Array.isArray(data)) return;
   for (const { error } of data as { readonly error?: { readonly code?: number } }[]) {

@@ -1,7 +1,7 @@
 /**
- * Almost valid HTTP requests, generated from the API's OpenAPI document: its paths, parameters and body schemas. A
- * request is *framed* if its end is unambiguous, so that the next request on the connection can be parsed. An
- * unframed request is always the last one.
+ * Generates almost valid HTTP requests from the paths, parameters and body schemas in the API's OpenAPI document. A
+ * request is *framed* if its end is unambiguous, so that the next request on the connection can be parsed. An unframed
+ * request is always the last on its connection.
  */
 import fc from "fast-check";
 import { anyCharacter } from "../../src/lib/characters.test-support.ts";
@@ -37,13 +37,13 @@ export interface FuzzRequest {
   readonly body: Buffer | undefined;
   /** Maximum number of orders or items that the request may add. */
   readonly changes: number;
-  /** Documented statuses of 500 and above. */
+  /** The 5xx statuses that the API documents for this request. Any other 5xx reply is a bug. */
   readonly failures: readonly number[];
 }
 
 /**
- * One connection: pipelined requests, split anywhere. It ends with `Connection: close` in the last request, or by
- * closing the socket.
+ * The traffic of one connection: pipelined requests, split into packets at arbitrary points. It ends either with
+ * `Connection: close` in the last request, or by closing the socket.
  */
 export interface Conversation {
   readonly requests: readonly FuzzRequest[];
@@ -62,7 +62,7 @@ interface OpenApiDocument {
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
-/** The schema with all references resolved. */
+/** Returns a copy of the schema in which every `$ref` is replaced by the schema that it refers to. */
 function resolveReferences(schema: unknown, { components }: OpenApiDocument): unknown {
   const inside = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(inside);
@@ -74,8 +74,8 @@ function resolveReferences(schema: unknown, { components }: OpenApiDocument): un
 }
 
 /**
- * All operations in `GET /openapi.json`, except adding a webhook, which would make the market connect to a generated
- * URL, and the endless live stream.
+ * Lists the operations in the OpenAPI document. Two are left out: adding a webhook, which would make the market connect
+ * to a generated URL, and the live stream, which never ends.
  */
 export function readCalls(openapi: unknown): Call[] {
   const description = openapi as OpenApiDocument;
@@ -123,9 +123,10 @@ function plainChanges(body: Schema | undefined): Schema {
   );
 }
 
-/** Bodies for this call; occasionally one for a call without a body. */
+/** Generates request bodies for an API operation. An operation that takes no body occasionally gets one anyway. */
 function bodies({ method, path, body }: Call): fc.Arbitrary<Buffer | undefined> {
-  // Items must keep their names and stay on sale, and the ledger knows no stock counts. text-parsers.ts has all fields.
+  // Restrict a PATCH of an item to fields that the fuzzer's stock check can follow: no renaming, no taking off sale,
+  // and no absolute stock counts. text-parsers.ts fuzzes all fields.
   if (method === "PATCH" && !/^\/(holds|orders|sales)/.test(path))
     return jsonBytes(fromSchema({ ...body, properties: plainChanges(body), required: [] }, names));
   if (body !== undefined) return jsonBytes(fromSchema(body, names));
@@ -157,7 +158,7 @@ function bytesOf(
 }
 
 function request(call: Call, parts: Parts, bytes: Buffer, framed: boolean): FuzzRequest {
-  // An odd method or path may reach another call.
+  // With a mutated method or path, the request may reach a different route, whose documented errors are unknown.
   const routed = (parts.method === call.method || parts.method === "HEAD") && !oddPaths.includes(parts.path);
   return {
     method: parts.method,
@@ -179,7 +180,10 @@ function framedRequest(call: Call): fc.Arbitrary<FuzzRequest> {
   });
 }
 
-/** Wrong or contradictory framing: HTTP implementations disagree on where such a request ends. */
+/**
+ * Ways to send a body with wrong or contradictory length headers. HTTP implementations disagree on where such a request
+ * ends.
+ */
 const wrongFramings: readonly ((body: Buffer) => readonly [readonly string[], Buffer])[] = [
   (body) => [[`Content-Length: ${body.length + 5}`], body],
   (body) => [[`Content-Length: ${Math.max(0, body.length - 3)}`], body],
@@ -215,7 +219,7 @@ const nonHttpInputs = [
   "\x16\x03\x01",
 ];
 
-/** The last request of a connection: nothing after it could be parsed. */
+/** Generates a malformed request. It must be the last on its connection, because nothing after it could be parsed. */
 function lastRequest(call: Call): fc.Arbitrary<FuzzRequest> {
   const parts = partsOf(call);
   const as = (change: (parts: Parts) => Parts): fc.Arbitrary<FuzzRequest> =>
@@ -249,12 +253,12 @@ function lastRequest(call: Call): fc.Arbitrary<FuzzRequest> {
   );
 }
 
-/** A request that cannot change anything. */
+/** Wraps raw text as a fuzz request that cannot change the market's state. */
 function harmlessRequest(method: string, text: string, framed: boolean): FuzzRequest {
   return { method, bytes: Buffer.from(text, "latin1"), framed, body: undefined, changes: 0, failures: [] };
 }
 
-/** Asks the server to close the connection. */
+/** A final request that asks the server to close the connection. */
 export const closingRequest = harmlessRequest(
   "GET",
   "GET /livez HTTP/1.1\r\nHost: fuzz\r\nConnection: close\r\n\r\n",

@@ -7,8 +7,8 @@
  *     npm run fuzz -- --only http               # one target
  *     npm run fuzz -- --only wire/frames --seed 7 --path 12:0    # a case that failed
  *
- * Prints, for each target, what was counted and what was found; exits with 3 if anything was wrong, or slower than its
- * bound. A short form is in `npm run test:all` (fuzz.test.ts).
+ * Prints each fuzz target's number of cases and its failures. Exits with 3 if a case failed or a latency limit was
+ * missed. `npm run test:all` runs a short version (fuzz.test.ts).
  */
 import { parseArgs } from "node:util";
 import { formatReport, formatTotals, fullCount, runPlan } from "./plan.ts";

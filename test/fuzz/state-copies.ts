@@ -1,6 +1,7 @@
 /**
- * Damaged copies of another replica's state. The receiving store must refuse them as `wrong-data`, or its own
- * recomputation must find no error in the installed state. Both kinds of store get the same input.
+ * Fuzzes the copying of state between replicas, with damaged snapshots. The receiving store must either refuse a
+ * snapshot as `wrong-data`, or install a state whose recomputed hash matches the stored one. The in-memory store and
+ * the SQLite store get the same inputs.
  */
 
 import assert from "node:assert/strict";
@@ -41,7 +42,9 @@ async function original(): Promise<Original> {
   };
 }
 
-/** Returns false if the store refused the data correctly. */
+/**
+ * Runs an operation on the store. Returns false if the store refuses it as `wrong-data`, and rethrows any other error.
+ */
 async function isAccepted(act: () => Promise<void>): Promise<boolean> {
   try {
     await act();
@@ -52,7 +55,10 @@ async function isAccepted(act: () => Promise<void>): Promise<boolean> {
   }
 }
 
-/** Returns whether the state was installed; if so, it must match its hash. */
+/**
+ * Copies a possibly damaged snapshot into the store, and returns whether it was installed. If so, asserts that the
+ * state matches its hash.
+ */
 async function copyInto(store: Store, { orders, cancellations, answers, state }: Original): Promise<boolean> {
   const copy = await store.beginCopy();
   const whole =

@@ -1,6 +1,6 @@
 /**
- * What a fuzz target is, and how its cases run: as properties of fast-check, which also shrinks failing inputs. A seed
- * and a path replay a case.
+ * Defines fuzz targets, and runs their cases as fast-check properties, which also shrinks failing inputs. A failed case
+ * can be replayed from its seed and its fast-check path.
  */
 import fc from "fast-check";
 import { DecodeError } from "../../src/lib/bytes.ts";
@@ -12,13 +12,13 @@ export interface Failure {
   readonly replay: string;
 }
 
-/** How much of a target to run, and from which seed. */
+/** How many cases of a fuzz target to run, for how long, and with which seed. */
 export interface Budget {
   readonly seed: number;
   readonly count: number;
-  /** No new case begins after this time. */
+  /** The time limit in milliseconds, after which no new case starts. */
   readonly ms: number;
-  /** A fast-check path: run only this case of the seed. */
+  /** The fast-check path of a failed case. If set, only that case is replayed. */
   readonly path?: string;
 }
 
@@ -26,7 +26,10 @@ export interface Result {
   readonly count: number;
   readonly figures: Readonly<Record<string, number | string>>;
   readonly failures: readonly Failure[];
-  /** Results that only exceeded a time or size limit, which can also be caused by the machine. */
+  /**
+   * Messages about exceeded time or size limits. They are kept apart from failures, because a busy machine can also
+   * cause them.
+   */
   readonly late?: readonly string[];
 }
 
@@ -36,22 +39,25 @@ export interface Target {
   readonly unit: "frames" | "texts" | "disks" | "rows" | "requests";
   /** Number of cases in a full run. */
   readonly count: number;
-  /** Share of a full run's time; a target that finishes early leaves the rest unused. */
+  /** This target's share of a full run's time budget. If it finishes early, other targets do not get the rest. */
   readonly timeShare: number;
   readonly run: (budget: Budget) => Promise<Result>;
 }
 
 /**
- * Maximum processor time for one case. It is far above any valid case, and far below a loop whose length the input
- * controls.
+ * The maximum processor time for one case. It is far more than a valid case needs, so exceeding it suggests a loop
+ * whose length the input controls.
  */
 const caseCpuMsMax = 1_000;
 /** Maximum growth of the process's peak memory during one target. */
 const memoryGrowthMiBMax = 512;
-/** Parallel lanes usually find the same failures. */
+/** The maximum number of failures reported per target, because concurrent runs usually find the same ones. */
 const failuresShown = 3;
 
-/** Runs cases in parallel lanes, each with a seed of its own. Returns the number of cases. */
+/**
+ * Runs a target's cases in `lanes` concurrent fast-check runs, each with its own seed. Returns the number of cases and
+ * the failures.
+ */
 export async function runCases<T>(
   target: string,
   { seed, count, ms, path }: Budget,
@@ -88,8 +94,8 @@ export function messageOf(error: unknown): string {
 }
 
 /**
- * A target of independent cases. `read` returns whether the input was accepted. It fails if it throws, or takes too
- * long, for example because a number in its input controls a loop.
+ * Creates a fuzz target that calls `read` on each generated input. `read` returns whether it accepted the input. A case
+ * fails if `read` throws or takes too long, for example because a number in the input controls a loop.
  */
 export function caseTarget<T>(
   name: string,
@@ -115,7 +121,7 @@ export function caseTarget<T>(
     const understood = `${Math.round((100 * accepted) / Math.max(1, cases))} %`;
     return { count: cases, figures: { understood }, failures: [...failures, ...growth] };
   };
-  // Targets that wait for a disk are slow; the others finish much earlier.
+  // Disk targets get a larger share of the time, because their cases are much slower.
   return { name, unit, count, timeShare: unit === "disks" ? 0.1 : 0.01, run };
 }
 

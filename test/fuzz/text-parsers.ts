@@ -1,6 +1,6 @@
 /**
- * Parsers of text that people or programs write must report errors and never throw: market files, history lines,
- * requests to the control socket, bodies and queries of the API.
+ * Fuzzes the parsers of text input, which must report errors and never throw: market definition files, lines of
+ * recorded histories, requests to the control socket, and the API's bodies and query strings.
  */
 
 import assert from "node:assert/strict";
@@ -69,7 +69,7 @@ const marketFile = object(["name", "resource", "items"], {
   maxPerOrder: integer,
 });
 
-/** A definition that is accepted must work as a market. */
+/** Parses a market definition, and returns whether it was accepted. An accepted one must be able to start a market. */
 function readMarketFile(value: unknown): boolean {
   const parsed = parseDefinition(value);
   if (!parsed.ok) {
@@ -88,7 +88,7 @@ const recorded = readdirSync(histories)
   .map((line) => JSON.parse(line) as object);
 const fieldNames = [...new Set(recorded.flatMap(Object.keys))];
 
-/** Lines of recorded histories, some with any value in one field. */
+/** Generates lines from recorded client histories, half of them with one field replaced by an arbitrary value. */
 const historyLines = mostly(
   fc.constantFrom(...recorded),
   1,
@@ -108,7 +108,10 @@ const controlLine = object(["verb"], {
 
 const lines = jsonBytes(fromSchema(controlLine, words)).map((bytes) => bytes.toString());
 
-/** Sends lines in pieces through the length-limited line reader. */
+/**
+ * Sends control-socket requests, split into pieces, through the length-limited line reader. Returns whether any was
+ * valid.
+ */
 function readControlLines(given: readonly string[], at: readonly number[]): boolean {
   const longest = controlLimits.requestBytes;
   let read = 0;
@@ -145,7 +148,7 @@ function readUrl(bytes: Uint8Array): boolean {
   return !("status" in query);
 }
 
-/** An error message must explain the problem briefly. */
+/** Returns whether a body was parsed successfully. If not, asserts that the result is a 400 with a short message. */
 function isRequest(read: object): boolean {
   if (!("status" in read)) return true;
   assert.equal(read.status, 400);

@@ -1,8 +1,8 @@
 /**
- * Fuzzes the internal ports with unknown and faulty peers. A peer without the cluster's name is rejected at the
- * handshake. A peer with that name is trusted, so this test sends no valid message as a replica, and no valid command
- * as a front-end. Everything else is sent: random bytes and well-formed frames with changes. It may only close its
- * own connection.
+ * Fuzzes the market's internal ports with unknown and faulty peers. A peer that does not know the cluster's name is
+ * rejected at the handshake. A peer that knows it is trusted, so the fuzzer sends no valid Raft message as a replica,
+ * and no valid command as a front-end. It sends everything else: random bytes, and mutated frames. The only permitted
+ * effect is that the peer's own connection is closed.
  */
 import fc from "fast-check";
 import { ByteReader } from "../../src/lib/bytes.ts";
@@ -17,19 +17,19 @@ import { cuts, cutUp, mutated } from "./mutations.ts";
 import { type Budget, type Result, runCases, tryDecode } from "./target.ts";
 
 const lanes = 8;
-/** Average number of frames, including the handshake. */
+/** The average number of frames that the fuzzer sends per connection, including the handshake. */
 const framesPerVisit = 7;
 
 const roles = ["order", "frontend", "catalog", "copier"] as const;
 type Role = (typeof roles)[number];
 
 interface Visit {
-  /** One of the internal ports. */
+  /** The internal port of the replica or catalog to connect to. */
   readonly port: number;
   readonly role: Role;
   readonly hello: "right" | "wrong" | "none";
   readonly frames: readonly Uint8Array[];
-  /** Whether the data is sent with frame lengths, or as raw bytes. */
+  /** With "frames", each frame is sent with its length prefix. With "bytes", the prefix is left out. */
   readonly framing: "frames" | "bytes";
   readonly cuts: readonly number[];
 }
@@ -40,7 +40,8 @@ function isHarmless(role: Role, frame: Uint8Array): boolean {
   const body = (): ByteReader => new ByteReader(frame, 1);
   if (role === "order") return tryDecode(() => readRaftFrame(kind, body())) === undefined;
   if (role !== "frontend") return true;
-  // A front-end may only affect its own leases and commands.
+  // A fake front-end may acknowledge or end its own lease, but must not submit valid commands, which would change the
+  // market.
   const { acknowledgement, leaseEnd, submissions } = serviceFrames;
   if (kind === acknowledgement.kind || kind === leaseEnd.kind) return true;
   return kind !== submissions.kind || tryDecode(() => submissions.read(body())) === undefined;
@@ -73,7 +74,7 @@ export async function runWireTarget({ market }: FuzzedMarket, budget: Budget): P
   const ports = processes.filter(({ role }) => role !== "frontend").map(({ port }) => port);
   let count = 0;
   const visit = async (given: Visit): Promise<void> => {
-    // The only requirement is that the server closes its side too.
+    // The server passes if it closes its side of the connection after the fuzzer has closed its own.
     await sendAndReceive(given.port, cutUp(bytesOfVisit(given, market.cluster), given.cuts), true);
     count += given.frames.length + 1;
   };

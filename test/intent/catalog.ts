@@ -1,4 +1,7 @@
-/** Models the catalog as the shopkeeper intends it. Terms and sales belong to an item or a product, whatever its name. */
+/**
+ * A reference model of the items and products as the shopkeeper intends them. Terms of sale (purchase limits and sale
+ * dates) and membership in a sale stay with an item or product even if it is renamed.
+ */
 import type { ImportRow } from "../../src/features/imports/import-rows.ts";
 import type { ItemEdit } from "../../src/features/items/edit-fields.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -10,11 +13,20 @@ import type { TermsChange } from "../../src/market/items/item-terms.ts";
 export interface Goods {
   name: string;
   terms: TermsChange;
-  /** The position at which the item or product first had a limit per customer. Earlier purchases need not count. */
+  /**
+   * The log position at which this item or product first got a purchase limit per customer. Earlier purchases need not
+   * count toward it.
+   */
   limitedAt?: number;
-  /** A variant has left this product since `limitedAt`. Purchases of that variant stay counted (docs/stock.md). */
+  /**
+   * Set if a variant has left this product since `limitedAt`. Its purchases still count toward the product's limit
+   * (docs/stock.md).
+   */
   hasLostVariant?: true;
-  /** The ids of the sales that these goods have entered. No edit removes a sale from this set. */
+  /**
+   * The ids of the sales that this item or product has been part of. Edits can add to this set, but never remove from
+   * it.
+   */
   readonly sales: Set<number>;
 }
 
@@ -23,7 +35,10 @@ export interface Item extends Goods {
   priceMinor: number;
   onHand: number;
   product: Goods | undefined;
-  /** The position at which the item joined its product. Undefined until the import that moves it has finished. */
+  /**
+   * The log position at which the item joined its product. It is undefined while the import that moves it is still
+   * running.
+   */
   joinedAt: number | undefined;
   uses: readonly { readonly id: ItemId; readonly units: number }[];
 }
@@ -47,24 +62,26 @@ export const productNamed = (catalog: Catalog, name: string): Goods | undefined 
 
 export const withProduct = (item: Item): readonly Goods[] => (item.product ? [item, item.product] : [item]);
 
-/** Returns the components whose sale dates and limits apply to this bundle. */
+/** Returns the components of a bundle whose sale dates and purchase limits also apply to the bundle. */
 export const coveredUses = (catalog: Catalog, { uses }: Item): Item["uses"] =>
   uses.filter(({ id }) => withProduct(itemOf(catalog, id)).some(({ terms }) => terms.coversBundles));
 
-/** All goods whose dates and limits apply to the item. */
+/** Returns all items and products whose sale dates and purchase limits apply to the given item. */
 export const limitingGoods = (catalog: Catalog, item: Item): readonly Goods[] =>
   [item, ...coveredUses(catalog, item)].flatMap(({ id }) => withProduct(itemOf(catalog, id)));
 
 const newGoods = (name: string): Goods => ({ name, terms: {}, sales: new Set() });
 
-/** A sale of a product includes its variants, and a sale of a quota includes the items that use the quota. */
+/**
+ * Propagates membership in sales: from a product to its variants, and from a component to the bundles that contain it.
+ */
 export function spreadSales(catalog: Catalog): void {
   for (const item of catalog)
     for (const { sales } of [item, ...item.uses.map(({ id }) => itemOf(catalog, id))].flatMap(withProduct))
       for (const sale of sales) item.sales.add(sale);
 }
 
-/** Records that all edits so far are in force from this position on. */
+/** Records that all item edits so far are in force from this log position on. */
 export function markInForce(catalog: Catalog, position: number): void {
   for (const item of catalog) {
     item.joinedAt ??= position;
@@ -73,8 +90,8 @@ export function markInForce(catalog: Catalog, position: number): void {
 }
 
 /**
- * Moving all variants to one unused name renames their product. If two products move there, the one with terms or a
- * sale wins.
+ * Treats moving all variants of a product to an unused product name as a rename of that product. If two products move
+ * to the same name, the one that has terms of sale or is in a sale is the one that is renamed.
  */
 function renameProducts(catalog: Catalog, edits: ReadonlyMap<Item, ItemEdit>): void {
   const taken = catalog.map(({ product }) => product?.name);
@@ -89,7 +106,7 @@ function renameProducts(catalog: Catalog, edits: ReadonlyMap<Item, ItemEdit>): v
   }
 }
 
-/** Applies the edits as one step: their order does not matter. */
+/** Applies item edits to the model as one atomic step, so that their sequence does not matter. */
 export function applyEdits(catalog: Catalog, edits: ReadonlyMap<Item, ItemEdit>): void {
   renameProducts(catalog, edits);
   const before = catalog.map((item) => ({ ...item }));

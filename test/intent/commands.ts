@@ -1,6 +1,6 @@
 /**
- * The random generator of each command, or the reason why it has none. A new command fails the type check until it is
- * listed.
+ * For each kind of command: a generator of random instances, or the reason why it needs none. A new kind of command
+ * fails the type check until it is listed here.
  */
 import { importPart } from "../../lab/features/imports/generator.test-support.ts";
 import { underKey } from "../../src/app/fixture.test-support.ts";
@@ -9,7 +9,10 @@ import { orderNumber, position } from "../../src/lib/units.ts";
 import type { Draws } from "./draws.ts";
 import { admissionSeconds, type Hold, ranksPerArrival } from "./model.ts";
 
-/** `draw` returns undefined if there is nothing to act on. The default caller is the operator. */
+/**
+ * A command's relative frequency, and a function that generates its fields, or undefined if there is nothing to act on.
+ * Unless the fields say otherwise, the operator sends the command.
+ */
 type CommandGenerator<Kind extends Command["kind"]> = readonly [
   weight: number,
   draw: (draws: Draws) => Omit<CommandOf<Kind>, "kind" | "id"> | undefined,
@@ -33,7 +36,10 @@ const payment = (draw: Draws, { row }: Hold) => ({
   totalMinor: row.totalMinor + Number(draw.chance(0.15)),
 });
 
-/** The fields with which an exchange takes an active offer, usually for the right customer. */
+/**
+ * Generates the fields of an exchange that takes up an active waiting-list offer, usually in the name of the offer's
+ * own customer.
+ */
 function forOffer(draw: Draws) {
   const offer = draw.pick([...draw.model.holds.values()].filter(({ row }) => row.marks?.isOffer && !row.end));
   if (offer?.customer === undefined) return undefined;

@@ -1,4 +1,7 @@
-/** Random parts of commands. They come from few items, names and customers, so that commands affect each other. */
+/**
+ * Generates random values for the fields of commands. It uses only a few items, names and customers, so that commands
+ * often affect each other.
+ */
 import type { ImportRow } from "../../src/features/imports/import-rows.ts";
 import type { ItemEdit } from "../../src/features/items/edit-fields.ts";
 import { type Admission, arrivalMax } from "../../src/features/orders/admission.ts";
@@ -12,10 +15,12 @@ import { itemWithId, type Market } from "../../src/market/state/market.ts";
 import type { Item } from "./catalog.ts";
 import type { Hold, Model } from "./model.ts";
 
-/** A generator for each field, so that a new field fails the type check until it has one. */
+/** One random generator per field of `T`. A new field fails the type check until it has a generator. */
 type FieldDraws<T> = { readonly [Name in keyof T]-?: () => Exclude<T[Name], undefined> };
 
-/** `server` is an API key that may sell, but lacks the admin scope. */
+/**
+ * Creates the random generators for one run. `server` is the shop's API key, which may sell but lacks the admin scope.
+ */
 export function createDraws(random: Random, model: Model, market: Market, server: NonNullable<Actor["key"]>) {
   const between = (low: number, high: number): number => integerBetween(random, low, high);
   const chance = (share: number): boolean => random() < share;
@@ -25,7 +30,7 @@ export function createDraws(random: Random, model: Model, market: Market, server
   const unique = (): Hash128 => [++serial, 0, 0, serial];
   const orNull = <T>(share: number, value: T): T | null => (chance(share) ? null : value);
 
-  /** Generates one or two of the fields, preferring those in `favoured`. */
+  /** Generates an object with one or two random fields. Fields named in `favoured` are picked more often. */
   function someFields<T>(draws: FieldDraws<T>, ...favoured: readonly (keyof T)[]): T {
     const names = Array.from({ length: between(1, 2) }, () =>
       oneOf(...(Object.keys(draws) as (keyof T)[]), ...favoured),
@@ -85,7 +90,10 @@ export function createDraws(random: Random, model: Model, market: Market, server
     ...(chance(0.3) && { uses: [{ item: reference(), units: 1 }] }),
   });
 
-  /** A row for an item that the import lacks so far. It often moves a variant to where an earlier row moved its sibling. */
+  /**
+   * Generates an import row for an item that no earlier row edits. It often moves a variant to the same product as an
+   * earlier row moved its sibling.
+   */
   function importRow(earlier: readonly ImportRow[]): ImportRow {
     const edits = earlier.filter((row) => row.kind === "edit-item");
     const others = model.catalog.filter(({ id }) => !edits.some((row) => row.item.id === id));
@@ -113,7 +121,10 @@ export function createDraws(random: Random, model: Model, market: Market, server
     };
   }
 
-  /** Usually returns an admitted ticket. Other tickets are missing, early, expired, spent, or another customer's. */
+  /**
+   * Generates a waiting-room ticket, usually an admitted one. Otherwise it is missing, too early, expired, used up, or
+   * another customer's.
+   */
   function ticket(holder = "ann"): { readonly admission?: Admission } {
     const sale = pick([...model.sales.values()]);
     if (sale === undefined || chance(0.25)) return {};
@@ -123,7 +134,7 @@ export function createDraws(random: Random, model: Model, market: Market, server
     return { admission: { sale: sale.nonce, customer, arrival, lot: lotOf(customer) } };
   }
 
-  /** Usually returns an active hold, and otherwise a recent hold. */
+  /** Picks a random hold: usually an active one, and otherwise one of the most recent, even if it has ended. */
   function hold(activeShare = 0.9): Hold | undefined {
     const all = [...model.holds.values()];
     return pick(chance(activeShare) ? all.filter(({ row }) => !row.end) : all.slice(-6));
@@ -133,7 +144,7 @@ export function createDraws(random: Random, model: Model, market: Market, server
     ...{ model, between, chance, pick, oneOf, unique, item, reference, stock, productName, soon, lotOf },
     ...{ terms, edit, newItem, importRow, ticket, hold },
     customer: (): string => oneOf("ann@example.com", "Ann@example.com", "bob", "cy", "di"),
-    /** Picks the caller: the shop's server, or the customer with a token. */
+    /** Picks the caller of a command: the shop's server, or the given buyer using a token. */
     caller: (buyer?: string): Actor => (buyer && chance(0.5) ? { key: server, buyer } : { key: server }),
     lines: () =>
       Array.from({ length: oneOf(1, 1, 1, 2) }, () => ({ item: reference(), quantity: oneOf(1, 1, 2) })),

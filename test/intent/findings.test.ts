@@ -51,7 +51,7 @@ for (const [name, history] of [
   ["Shoe", "shrank during the sale"],
   ["Sock", "has an item that joined the sale"],
 ] as const)
-  test(`a late payment does not skip the queue just because its hold ${history}`, () => {
+  test(`a late payment for an ended hold cannot bypass a sale's queue just because the hold ${history}`, () => {
     const { accept, payLate } = shoeShop();
     accept("hold", { ...hold, lines: [named(name, 2)] });
     accept("create-sale", sale);
@@ -60,7 +60,7 @@ for (const [name, history] of [
     assert.partialDeepStrictEqual(payLate(), { refusal: { reason: "refund-due", cause: "not-admitted" } });
   });
 
-test("a hold that was admitted under rules 8 passes the queue with a late payment under rules 9", () => {
+test("a buyer admitted to a sale under rules version 8 can still pay late after the market upgrades to rules version 9", () => {
   const { shop, accept, send } = shoeShop(8);
   accept("create-sale", sale);
   shop.runOne({
@@ -74,7 +74,7 @@ test("a hold that was admitted under rules 8 passes the queue with a late paymen
   assert.equal(send("settle-hold", { hold: hold.hold, searched: 0, recorded: 0 }).kind, "placed");
 });
 
-test("an import cannot drop a product's limit by replacing all its variants", () => {
+test("an import that would remove a product's purchase limit by replacing all its variants is refused", () => {
   const { accept, importRows } = shoeShop();
   const terms = { maxPerCustomer: 1 };
   accept("edit-product", { product: product.name, terms });
@@ -85,7 +85,7 @@ test("an import cannot drop a product's limit by replacing all its variants", ()
   assert.partialDeepStrictEqual(reply, { refusal: { name: "Sock", why: "loses-terms" } });
 });
 
-test("a bundle cannot leave its sale between two rows of an import", () => {
+test("an import is refused if a bundle would drop out of its sale after one row, even though a later row puts it back", () => {
   const { accept, importRows } = shoeShop();
   accept("edit-item", { item: set, uses: [{ item: shoe, units: 1 }] });
   accept("create-sale", sale);
@@ -96,7 +96,7 @@ test("a bundle cannot leave its sale between two rows of an import", () => {
   assert.partialDeepStrictEqual(reply, { refusal: { name: "Set", why: "leaves-sale" } });
 });
 
-test("a variant added while its product has no limit counts purchases like the other variants", () => {
+test("if a variant joins a product while its purchase limit is lifted, its purchases count once the limit is set again", () => {
   const { send, accept } = shoeShop();
   const limit = (maxPerCustomer: number | null) =>
     accept("edit-product", { product: product.name, terms: { maxPerCustomer } });

@@ -1,4 +1,7 @@
-/** Plays one seeded history of a small shop on the market's rules, until its first violation. */
+/**
+ * Runs one seeded sequence of random commands (a history) on a small market, and stops at the first violation of the
+ * shopkeeper's intent.
+ */
 import { at, underKey } from "../../src/app/fixture.test-support.ts";
 import {
   apply,
@@ -48,13 +51,14 @@ const definition: MarketDefinition = {
 
 export interface History {
   readonly outcomes: readonly Outcome[];
-  /** The violations that the last command caused. */
+  /** The violations that ended the run, or an empty list if there were none. */
   readonly faults: readonly string[];
 }
 
 /**
- * Lists each command kind as often as its weight. Every history scales the weights anew, so that rare combinations
- * occur in some. Imports always finish soon.
+ * Returns a list to pick command kinds from, in which each kind is repeated according to its weight. Each run scales
+ * the weights randomly, so that some runs reach rare combinations. `apply-import` always has a high weight, so that
+ * imports finish soon.
  */
 function weightedKinds(random: Random): readonly Command["kind"][] {
   return Object.entries(commands).flatMap(([kind, entry]) =>
@@ -75,7 +79,7 @@ export function playHistory(seed: number, rules: number): History {
     const by = (isRequest || kind === "forget-customer") && { by: operator };
     const drawn = { kind, ...by, ...fields, ...(isRequest && { id: underKey(market.position) }) } as Command;
     if (requiredRules(drawn) > rules) return;
-    // Decoding rejects a command that no front-end could send.
+    // Encode and decode the command, so that one that no front-end could send is rejected.
     const command = decodeCommand(encodeCommand(drawn));
     if (kind === "tick") model.time = at + 1_000 * ++model.tick;
     const { replies, rows } = apply(market, { at: model.time, commands: [command] }, stored);
@@ -99,7 +103,7 @@ export function playHistory(seed: number, rules: number): History {
   const draws = createDraws(random, model, market, { id: market.position, name: "web" });
   const kinds = weightedKinds(random);
   for (let i = 0; i < drawsPerHistory && faults.length === 0; i++) {
-    // A staged import locks all other edits out, so it proceeds quickly.
+    // Prefer continuing a staged import, because it blocks all other edits until it is committed.
     const continuesImport = model.staged.length > 0 && draws.chance(0.6);
     const kind = continuesImport
       ? draws.oneOf("stage-import", "stage-import", "commit-import")
@@ -107,13 +111,13 @@ export function playHistory(seed: number, rules: number): History {
     const entry = commands[kind];
     const fields = typeof entry === "string" ? undefined : entry[1](draws);
     if (fields !== undefined) send(kind, fields);
-    // A restart rebuilds all indexes from the rows.
+    // Occasionally simulate a restart, which rebuilds all in-memory indexes from the stored rows.
     if (draws.chance(0.01)) replaceMarket(market, marketState(market));
   }
   return { outcomes, faults: faults.length > 0 ? faults : [...finalFaults(model)] };
 }
 
-/** One line for each command, with its position and reply. */
+/** Formats a run as text: one line per command, with its log position and its reply. */
 export const traceOf = ({ outcomes }: History): string =>
   outcomes
     .map(

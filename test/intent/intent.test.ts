@@ -1,4 +1,7 @@
-/** Mixes operators' edits and imports with sales, lists, holds, limits, payments and erasures (docs/design/testing.md). */
+/**
+ * Runs random mixes of item edits and imports with sales, waiting lists, holds, purchase limits, payments and erasures
+ * of customers, and compares the results with a model of the shopkeeper's intent (docs/design/testing.md).
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { testSeed } from "../../scripts/test-seed.ts";
@@ -7,7 +10,7 @@ import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { commands } from "./commands.ts";
 import { playHistory, traceOf } from "./history.ts";
 
-test("random histories respect the shopkeeper's settings, and every generated kind of command succeeds at least once", () => {
+test("random command sequences never violate the shopkeeper's limits, prices or sale settings, and exercise every generated kind of command", () => {
   const accepted = new Set<string>();
   for (let seed = testSeed; seed < testSeed + byDepth(30, 60, 3_000); seed++) {
     const replay = `Replay: BAZAAR_TEST_SEED=${seed} node --test test/intent/intent.test.ts`;
@@ -39,7 +42,7 @@ const rareFaults = [
   "a payment bought other goods than were held",
 ];
 
-test("the history generator finds the known bugs of rules version 8", () => {
+test("random command sequences rediscover the known bugs when the market runs the older rules version 8", () => {
   const missing = new Set([...frequentFaults, ...byDepth([], rareFaults)]);
   for (let seed = 1; seed <= 3_000 && missing.size > 0; seed++)
     for (const fault of playHistory(seed, 8).faults) missing.delete(fault);

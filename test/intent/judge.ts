@@ -1,4 +1,7 @@
-/** Compares what a command did with what the shopkeeper intends. Each fault is a sentence that names its kind. */
+/**
+ * Compares what a command did with what the shopkeeper intends. Each violation (fault) is reported as a fixed sentence
+ * that identifies its kind.
+ */
 import type { Command, JournalChange, Reply } from "../../src/app/schema.ts";
 import type { HoldRow } from "../../src/features/holds/tables.ts";
 import type { EntryRow } from "../../src/features/waiting-lists/tables.ts";
@@ -8,13 +11,13 @@ import { isSameName, itemOf, limitingGoods, withProduct } from "./catalog.ts";
 import { type Entry, type Hold, type Model, moveStock, recordIntent, unitsOf } from "./model.ts";
 import { inBothCatalogs, limitRefusalFaults, takingFaults } from "./takings.ts";
 
-/** A command, and what the shop can see after it. */
+/** A command with its reply, and the market's observable state afterwards. */
 export interface Outcome {
   readonly command: Command;
   readonly reply: Reply;
   readonly feed: readonly JournalChange[];
   readonly entries: readonly EntryRow[];
-  /** The free and held units of each item. */
+  /** The units on hand (available plus held) of each item, in order of item id. */
   readonly onHand: readonly number[];
 }
 
@@ -79,7 +82,10 @@ function* judgeOffer(model: Model, hold: Hold): Iterable<string> {
     yield "an offer skipped a waiting customer";
 }
 
-/** An offer that the shop takes back was no real offer, so its customer still waits. */
+/**
+ * Updates the model after a hold was released. If the shop withdrew a waiting-list offer, its customer goes back on the
+ * waiting list.
+ */
 function recordRelease(model: Model, command: Command, { lines, entry, customer }: Hold): void {
   if (command.kind !== "release-hold" && command.kind !== "release-holds") return;
   if (command.writeOff) moveStock(model, lines, -1);
@@ -111,7 +117,10 @@ function* judgeHold(model: Model, command: Command, row: HoldRow): Iterable<stri
   yield* takingFaults(model, { how: isOffer ? "an offer" : "a request", command, purchase: hold, added });
 }
 
-/** Returns what the shop must do with the payment after this reply, or undefined if the reply does not decide it. */
+/**
+ * Returns what the reply tells the shop to do with a payment: "order N" or "refund". Returns undefined if the reply
+ * leaves that open.
+ */
 function paymentOutcome(
   { orders, holds }: Model,
   { command, reply }: Outcome,
@@ -120,7 +129,8 @@ function paymentOutcome(
   if (reply.kind === "placed") return `order ${reply.order.number}`;
   if (reply.kind === "ordered-before") {
     if (orders[reply.number]?.reference === reference) return `order ${reply.number}`;
-    // Without a settlement, the order's reference need not name a payment.
+    // The hold was ordered under another reference. That means a refund only if a settled payment did so; otherwise the
+    // reference may not be a payment's.
     return "hold" in command && holds.get(command.hold.join())?.row.marks?.isSettled ? "refund" : undefined;
   }
   const isRefund = reply.kind === "refused" && ["hold-changed", "refund-due"].includes(reply.refusal.reason);
@@ -154,7 +164,7 @@ function* judgeAccepted(model: Model, { command, reply }: Outcome): Iterable<str
   }
 }
 
-/** Updates the model, and yields the command's faults. */
+/** Updates the model with a command's outcome, and yields each violation of the shopkeeper's intent. */
 export function* judge(model: Model, outcome: Outcome): Iterable<string> {
   const { command, reply, feed, entries, onHand } = outcome;
   if (reply.kind !== "refused") yield* judgeAccepted(model, outcome);

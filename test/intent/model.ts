@@ -1,4 +1,7 @@
-/** What the shopkeeper knows and intends. It follows from accepted commands, and uses none of the market's rules. */
+/**
+ * A reference model of what the shopkeeper knows and intends. It is built only from accepted commands, and shares no
+ * decision logic with the market.
+ */
 import type { Command, Reply } from "../../src/app/schema.ts";
 import type { HoldRow } from "../../src/features/holds/tables.ts";
 import { decodeImportRows, type ImportRow } from "../../src/features/imports/import-rows.ts";
@@ -25,22 +28,25 @@ export interface Sale {
   opensAt: number;
   isPaused: boolean;
   hasQueue: boolean;
-  /** For each admitted arrival second, the last tick at which its admission is valid. */
+  /**
+   * The last tick at which each admitted group's admission is valid, indexed by the second in which that group of
+   * buyers arrived.
+   */
   readonly admittedUntil: number[];
-  /** The last valid tick of each unused presale admission, keyed by the customer's lottery number. */
+  /** The last tick at which each unused presale admission is valid, keyed by the customer's lottery number. */
   readonly issuedUntil: Map<number, number>;
-  /** The used tickets, identified by lottery number and arrival second. */
+  /** The queue tickets that have been used, each identified by its buyer's lottery number and second of arrival. */
   readonly spent: Set<string>;
 }
 
 /** A hold or an order. */
 export interface Purchase {
-  /** The customer is undefined after an erasure. */
+  /** The buyer's name, or undefined once the customer's data has been erased. */
   customer: string | undefined;
-  /** The lines that the customer has not returned. */
+  /** The purchase's lines, minus the units that the customer has returned. */
   lines: readonly OrderLine[];
   takenAt: number;
-  /** The sales that have admitted this purchase. */
+  /** The ids of the sales whose waiting room has admitted this purchase. */
   readonly sales: Set<number>;
 }
 
@@ -64,16 +70,19 @@ export interface Model {
   tick: number;
   time: number;
   catalog: Catalog;
-  /** The previous catalog, while an accepted import is being applied. Meanwhile a purchase may follow either catalog. */
+  /**
+   * The catalog from before the import that is currently being applied, if any. Until the import finishes, a purchase
+   * may follow either catalog.
+   */
   former: Catalog | undefined;
   staged: (readonly ImportRow[])[];
   /** The sales that have not ended, by name. */
   readonly sales: Map<string, Sale>;
-  /** The holds, keyed by the joined words of their ids. */
+  /** All holds, keyed by their 128-bit id as a string. */
   readonly holds: Map<string, Hold>;
   readonly orders: (Purchase & { readonly reference: string | undefined })[];
   entries: Entry[];
-  /** The payments, keyed by hold and reference. */
+  /** The outcome of each payment, keyed by hold id and payment reference. */
   readonly payments: Map<string, { readonly outcome: string; refundsInFeed: number }>;
   areOffersPaused: boolean;
   secondsPerItem: number;
@@ -111,7 +120,10 @@ export const purchasesOf = ({ holds, orders }: Model, customer: string): readonl
 export const unitsOf = (lines: readonly OrderLine[], item: number): number =>
   lines.reduce((sum, { id, quantity }) => (id === item ? sum + quantity : sum), 0);
 
-/** `sign`: 1 if the units come back to the shelf, and -1 if they leave it. */
+/**
+ * Adjusts the model's stock for the lines and their bundle components. `sign` is 1 if the units return to stock, and -1
+ * if they leave it.
+ */
 export function moveStock({ catalog }: Model, lines: readonly OrderLine[], sign: number): void {
   for (const line of lines)
     for (const { id, units } of [{ id: line.id, units: 1 }, ...(line.uses ?? [])])
@@ -208,7 +220,10 @@ function recordReturn(model: Model, command: Command): void {
   });
 }
 
-/** Records what an accepted command means. judge.ts records the holds and orders that result from it. */
+/**
+ * Updates the model with the intended effect of an accepted command. The resulting holds and orders are recorded by
+ * judge.ts.
+ */
 export function recordIntent(model: Model, command: Command, reply: Reply): void {
   for (const record of [recordEdit, recordSale, recordEntries, recordReturn]) record(model, command, reply);
   if (command.kind === "set-access")

@@ -18,13 +18,16 @@ import { type Model, type Purchase, purchasesOf, type Sale } from "./model.ts";
 export interface Taking {
   readonly how: "a request" | "an offer" | "a late payment";
   readonly command: Command;
-  /** The purchase, including the new units. */
+  /** The hold or order after the command, including the units that it has just gained. */
   readonly purchase: Purchase;
   /** The lines in which the purchase has gained units. */
   readonly added: readonly OrderLine[];
 }
 
-/** The faults that `check` finds both before and after the import in progress, if there is one. */
+/**
+ * Returns the violations that `check` finds. While an import is being applied, it keeps only those found with both the
+ * old and the new catalog.
+ */
 export function inBothCatalogs(
   { catalog, former }: Model,
   check: (catalog: Catalog) => Iterable<string>,
@@ -34,7 +37,10 @@ export function inBothCatalogs(
   );
 }
 
-/** The units of matching items in the lines, including those in bundles that were covered when they were taken. */
+/**
+ * Counts the units of matching items in the lines. Units inside a bundle count if their limits applied to that bundle
+ * when it was bought.
+ */
 function unitsIn(catalog: Catalog, lines: readonly OrderLine[], matches: (item: Item) => boolean): number {
   let sum = 0;
   for (const { id, quantity, uses = [] } of lines) {
@@ -45,7 +51,10 @@ function unitsIn(catalog: Catalog, lines: readonly OrderLine[], matches: (item: 
   return sum;
 }
 
-/** The units of the goods that the customer has, and how many of them were taken under the limit. */
+/**
+ * Counts a customer's held and bought units of an item or product: all of them, and those taken since its purchase
+ * limit began to apply.
+ */
 function unitsOwned(model: Model, catalog: Catalog, goods: Goods, customer: string) {
   const owned = { all: 0, underLimit: 0 };
   for (const { lines, takenAt } of purchasesOf(model, customer)) {
@@ -61,7 +70,10 @@ function unitsOwned(model: Model, catalog: Catalog, goods: Goods, customer: stri
   return owned;
 }
 
-/** Uses up the admission that the purchase needs, if the customer has one. */
+/**
+ * Returns whether the purchase may take units of this sale. If it needs a queue ticket and has a valid one, marks that
+ * ticket as used.
+ */
 function admit({ tick }: Model, sale: Sale, { how, command, purchase }: Taking): boolean {
   if (how !== "a request") return purchase.sales.has(sale.id) || !(sale.hasQueue || sale.isPaused);
   const ticket = "admission" in command ? command.admission : undefined;
@@ -76,7 +88,10 @@ function admit({ tick }: Model, sale: Sale, { how, command, purchase }: Taking):
   return true;
 }
 
-/** An exchange, which here always returns one unit of the first line, may take as many units of the sale as it returns. */
+/**
+ * Whether this is an exchange that takes no more units of the sale's items than it returns, and so needs no admission.
+ * In these tests, an exchange always returns one unit of the order's first line.
+ */
 function isEvenExchange(
   { orders }: Model,
   catalog: Catalog,
@@ -91,7 +106,10 @@ function isEvenExchange(
   return taken > 0 && taken <= Math.max(used, Number(isOfSale(returned)));
 }
 
-/** The most units that an exchange can return with one unit of the order's first line. */
+/**
+ * Returns an upper bound on the units that an exchange gives back, which is one unit of the order's first line or its
+ * bundle components.
+ */
 const unitsReturned = ({ orders }: Model, order: number): number =>
   orders[order]?.lines[0]?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 1;
 
@@ -133,13 +151,15 @@ export function* takingFaults(model: Model, taking: Taking): Iterable<string> {
     const [was, is] = [former, catalog].map((each) =>
       added.some(({ id }) => (each[id - 1] ?? itemOf(catalog, id)).sales.has(sale.id)),
     );
-    // An import in progress may or may not have put the item into the sale, so the admission may remain unused.
+    // While an import is adding the item to the sale, the market may not require a ticket yet, so the ticket is not
+    // marked as used below.
     if (!is) continue;
     if ([former, catalog].some((each) => isEvenExchange(model, each, sale, taking))) continue;
     if (admit(model, was ? sale : structuredClone(sale), taking)) purchase.sales.add(sale.id);
     else if (was) yield `${how} took units of a sale without an admission`;
   }
-  // An offer costs the customer their place, so it must be one that the finished import would make.
+  // Check a waiting-list offer against the new catalog only, even during an import, because an offer costs the customer
+  // their place in the list.
   if (how === "an offer") return yield* termsFaults(model, catalog, taking);
   for (const { id } of added) {
     const ofItem = { ...taking, added: added.filter((line) => line.id === id) };
@@ -147,7 +167,7 @@ export function* takingFaults(model: Model, taking: Taking): Iterable<string> {
   }
 }
 
-/** Checks an order or a new hold that was refused because of a limit per customer. */
+/** Checks that an order or new hold that was refused for a purchase limit would really have exceeded that limit. */
 export function* limitRefusalFaults(model: Model, command: Command): Iterable<string> {
   if ((command.kind !== "place" && command.kind !== "hold") || model.former) return;
   const { catalog } = model;

@@ -1,4 +1,7 @@
-/** Runs a mutant of the core in the seeded cluster until a history breaks one of its invariants, or the seeds run out. */
+/**
+ * Runs the Raft simulation (test/cluster) with a deliberate bug (a mutant) in the Raft core, until a run violates an
+ * invariant or the seeds run out.
+ */
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -6,14 +9,14 @@ import type { Hunt } from "../../lab/sim/mutant-hunt.test-support.ts";
 
 const hooks = new URL("../../lab/sim/hooks.ts", import.meta.url).href;
 const cluster = fileURLToPath(new URL("../cluster/run.ts", import.meta.url));
-/** Some mutants never terminate, so each run has a time limit. */
+/** The time limit of one child process, because some deliberate bugs cause endless loops. */
 const limitMs = 300_000;
 
 interface RunOutput {
   readonly stdout: string;
 }
 
-/** Returns the run's output, however it exited. */
+/** Runs the Raft simulation with the mutant in a child process. Returns its output, even if it failed or timed out. */
 async function run(mutant: string, from: number, histories: number): Promise<string> {
   const words = ["--seeds", `${histories}`, "--from", `${from}`, "--first"];
   const flags = ["--disable-warning=ExperimentalWarning", "--import", hooks, cluster, ...words];

@@ -1,13 +1,13 @@
 /**
- * Checks that the simulator finds deliberate bugs. Each bug is simulated until a history violates a guarantee:
+ * Checks that the simulator finds deliberate bugs (mutants). Each bug is simulated until a run violates a guarantee:
  *
  *     npm run mutants [-- --only NAME … --part 1/4 --from 1 --seeds 1000 --seconds 30 --histories 2000 --control 200 --workers 2 --json]
  *
- * Bugs of the core are looked for in the seeded cluster first (test/cluster), where thousands of histories take a minute,
- * and in the whole system if they are not found there.
+ * A bug in the Raft core is first sought with the Raft-only simulation (test/cluster), which runs thousands of seeds a
+ * minute. If that misses it, the simulation of the whole system is used.
  *
- * First, the unmodified code must pass `--control` seeds. With `--part`, only the first part does this.
- * Exits with 3 if any check fails.
+ * As a control, the unmodified code must first pass `--control` seeds. With `--part`, only the first part does this.
+ * Exits with 3 if the control fails or a bug is not caught.
  */
 import { parseArgs } from "node:util";
 import { type Hunt, type HuntOptions, hunt } from "../../lab/sim/mutant-hunt.test-support.ts";
@@ -91,7 +91,7 @@ const seedsNeeded = rows.filter(({ caught }) => caught !== undefined).map(({ see
 const medianSeeds = median(seedsNeeded);
 if (values.json) console.log(JSON.stringify({ options, control, rows, medianSeeds }, undefined, 2));
 else {
-  // `npm run prove` shows only the end of this output.
+  // Repeat the problem cases here, because `npm run prove` shows only the end of this output.
   const doubtful = rows.filter(
     ({ caught }) => caught === undefined || caught.by.endsWith("ended its worker"),
   );

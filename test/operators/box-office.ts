@@ -1,6 +1,7 @@
 /**
- * A market of single seats that runs in this process. Its data directory, database, write-ahead log, shipper and full
- * copies are the real ones. It has no Raft and no HTTP, so a start takes milliseconds.
+ * A lightweight in-process market that sells single seats, for tests of backups and restores. It uses the real data
+ * directory, database, write-ahead log, log shipping and full copies. It has no Raft and no HTTP, so it starts in
+ * milliseconds.
  */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -74,7 +75,7 @@ export class BoxOffice {
     });
   }
 
-  /** Applies the entries that the database lacks. */
+  /** Opens the market in a data directory, and replays the log entries that its database has not stored yet. */
   static async open(data: string): Promise<BoxOffice> {
     const { directory, identity } = replicaFilesOf(data, "order-1");
     const { store, stored, market } = await openSqliteStore({
@@ -95,7 +96,7 @@ export class BoxOffice {
     return office;
   }
 
-  /** Returns whether the market has accepted the last command. */
+  /** Applies the commands as one log entry, and writes it to the log. Returns whether the last command was accepted. */
   async commit(...commands: Command[]): Promise<boolean> {
     const at = await nextMoment();
     const replies = await appendEntry(this.#state, { at, commands });
@@ -118,7 +119,7 @@ export class BoxOffice {
     );
   }
 
-  /** The number of each order, by its reference. */
+  /** Returns the number of every order, keyed by its reference, which is the name of its seat. */
   async orders(): Promise<ReadonlyMap<string, number>> {
     const { store, market } = this.#state;
     const states = await store.ordersNumbered(
@@ -150,7 +151,10 @@ export class BoxOffice {
     await this.#archiver.shipper.poll();
   }
 
-  /** Returns whether the archive now has everything. It gets a full copy if it needs one, or on request. */
+  /**
+   * Ships the log to the archive, and adds a full copy of the market if the archive needs one or `wantsCopy` is set.
+   * Returns whether the archive is now up to date.
+   */
   async archive(objects: MarketObjects, wantsCopy: boolean): Promise<boolean> {
     const shipper = this.#archiver?.shipper;
     await shipper?.flush();
@@ -173,7 +177,7 @@ export class BoxOffice {
     );
   }
 
-  /** Drops the whole log. */
+  /** Flushes the database, and then discards the whole write-ahead log. */
   async compact(): Promise<void> {
     const { store, last } = this.#state;
     await store.flush();

@@ -1,4 +1,7 @@
-/** The parts of `up`, `restore` and the archive's maintenance that an operator's history runs. */
+/**
+ * In-process versions of the startup check of `bazaar up`, of `bazaar restore`, and of archive maintenance, for tests
+ * of operators' actions.
+ */
 import { readOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { restoreInto } from "../../src/cli/restore/restore-market.ts";
 import { RestoreProgress } from "../../src/cli/restore/restore-progress.ts";
@@ -16,7 +19,10 @@ import { seats } from "./box-office.ts";
 
 const quiet = (): void => {};
 
-/** What `up` prints if it refuses to start; otherwise `undefined`. */
+/**
+ * Runs the startup check of `bazaar up`. Returns the message with which it refuses to start, or `undefined` if it would
+ * start.
+ */
 export async function refusalOf(
   data: string,
   location: string,
@@ -31,7 +37,7 @@ export async function refusalOf(
   }
 }
 
-/** The values of `--ignore-archived` that a refusal names. */
+/** Extracts the values for `--ignore-archived` that a startup refusal suggests. */
 export const overridesIn = (refusal = ""): readonly string[] =>
   refusal.match(/(?<=--ignore-archived )[\w@]+/g) ?? [];
 

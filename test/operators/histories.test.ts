@@ -1,6 +1,6 @@
 /**
- * Random sequences of operator actions. Nothing in a readable archive may be sold, shipped or refunded twice, unless
- * the operator chooses so.
+ * Runs random sequences of operator actions, such as copying, restoring and restarting data directories. Nothing that a
+ * readable archive records may be sold, shipped or refunded twice, unless the operator has explicitly accepted that.
  */
 // Needs its own process, because it reuses the threads of stores at every depth.
 
@@ -14,7 +14,10 @@ import { World } from "./world.ts";
 
 reuseStoreThreads();
 
-/** Seeds that find a fault in version 0.4, as long as the order of random draws stays the same. */
+/**
+ * Regression seeds: each exposed a bug in version 0.4. They only do so while the sequence of random draws stays the
+ * same.
+ */
 const keptSeeds = {
   snapshot: 11,
   oldDirectory: 24,
@@ -26,7 +29,7 @@ const keptSeeds = {
 const newSeeds = Array.from({ length: byDepth(1, 1, 100) }, (_, i) => testSeed + i);
 
 for (const seed of new Set([...byDepth([], [], Object.values(keptSeeds)), ...newSeeds])) {
-  test(`random operator actions (seed ${seed}) never sell a unit twice or get current data refused`, async (t) => {
+  test(`random copies, restores and restarts (seed ${seed}) never sell a seat twice, and \`up\` never refuses up-to-date data`, async (t) => {
     const world = new World(temporaryDirectory(t));
     await runHistory(world, seed).catch((cause: unknown) => {
       const replay = `BAZAAR_TEST_SEED=${seed} BAZAAR_TEST_DEPTH=quick node --test test/operators/histories.test.ts`;

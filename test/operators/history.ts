@@ -32,7 +32,10 @@ function drawSteps(random: Random): readonly Step[] {
   return random() < 0.85 ? [...steps, "archive"] : steps;
 }
 
-/** Throws at the first start that would repeat a sale or refuses current data. */
+/**
+ * Runs the operator actions of one seed. Throws at the first start that could repeat a sale, or that refuses up-to-date
+ * data.
+ */
 export async function runHistory(world: World, seed: number): Promise<void> {
   const random = seededRandom(seed);
   let current = world.emptyVolume();
@@ -52,7 +55,10 @@ async function disturbArchive(world: World, random: Random): Promise<void> {
   }
 }
 
-/** Picks a data directory to start. Returns `undefined` to start the current one again. */
+/**
+ * Picks the data directory to start next: an old one, an empty one, or a newly restored one. Returns `undefined` to
+ * restart the current one.
+ */
 async function drawDirectory(world: World, random: Random): Promise<Directory | undefined> {
   const folder = pick(
     random,
@@ -66,14 +72,17 @@ async function drawDirectory(world: World, random: Random): Promise<Directory | 
   if (draw < 0.56) return folder && (await world.restore(folder));
   if (draw >= 0.7 || folder === undefined) return undefined;
   return await world.restore(folder, pick(random, folder.moments)).catch((error: unknown) => {
-    // The restore point falls into a gap of the archive. The operator discards the unfinished directory.
+    // The chosen time falls into a gap in the archive, so the operator discards the half-restored directory.
     if (!(error instanceof CommandFailure && /cannot be restored beyond/.test(error.message))) throw error;
     world.discardLast();
     return undefined;
   });
 }
 
-/** After a refusal, the operator gives up or follows one of the two suggested remedies. Returns the directory that has run. */
+/**
+ * Starts a data directory, and runs random steps on it. If `up` refuses, the operator gives up, overrides the refusal,
+ * or restores as advised. Returns the directory that ran, if any.
+ */
 async function start(world: World, random: Random, directory: Directory): Promise<Directory | undefined> {
   const steps = drawSteps(random);
   const refusal = await world.run(directory, steps);

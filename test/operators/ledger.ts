@@ -1,6 +1,7 @@
 /**
- * What has happened in the real world: seats were sold, parcels have left, and money was paid back. The ledger judges a
- * market only by trying to do each of these again, and shares no code with the comparison at a start.
+ * Records what has happened in the real world: seats were sold, parcels were shipped, and money was refunded. The
+ * ledger audits a market only by testing whether it would do any of these again. It shares no code with Bazaar's own
+ * startup check against the archive.
  */
 import { named, order, underKey } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
@@ -45,7 +46,10 @@ const holdOf = (seat: string) => ({
 });
 const releaseOf = (seat: string) => ({ kind: "release-hold", ...holdOf(seat) }) as Command;
 
-/** A market accepts this command only if it would repeat the event. For a refund, the command asks for one cent too much. */
+/**
+ * Builds a command that a market accepts only if it has forgotten the event and would repeat it. For a refund, the
+ * command asks for one cent more than is left.
+ */
 function repetitionOf({ action, seat }: Fact, number: number | undefined): Command {
   // If the market lacks the order, selling the seat again would also ship it again.
   if (number === undefined) return commandOf("sold", seat);
@@ -61,8 +65,9 @@ export class Ledger {
   }
 
   /**
-   * Sells a seat that no market has sold. Its hold, if it has one, is either confirmed or abandoned for another buyer.
-   * `holdsNext`: the same log entry holds the next seat, so a market that lacks this hold also lacks a sale.
+   * Sells a seat that no copy of the market has sold yet. If the seat is held, the hold is either confirmed, or
+   * released and the seat sold to another buyer. With `holdsNext`, the same log entry also holds the next seat, so a
+   * market that lacks this hold also lacks a sale.
    */
   async sell(office: BoxOffice, holdsNext = false): Promise<void> {
     const count = this.facts.filter(({ action }) => action === "sold").length;
@@ -88,9 +93,10 @@ export class Ledger {
       this.facts.push({ action: "sold", seat, atMs: Date.now() });
   }
 
-  /** Applies the action to the oldest order that has not had it in any market. */
+  /** Ships, refunds, cancels or returns the oldest order to which no copy of the market has done that yet. */
   async change(office: BoxOffice, action: Action): Promise<void> {
-    // A cancellation or a return would hide from later audits what the order lacks.
+    // Do not cancel or return an order if this market has forgotten one of its events, because later audits could then
+    // no longer detect that.
     const lacking =
       action === "cancelled" || action === "returned" ? [...(await this.audit(office)).lacking] : [];
     for (const [seat, number] of await office.orders()) {
@@ -103,7 +109,7 @@ export class Ledger {
     }
   }
 
-  /** Ships the newest seat, which has just been sold. */
+  /** Ships the order of the most recently sold seat. */
   async shipNewest(office: BoxOffice): Promise<void> {
     const [seat = "", number] = [...(await office.orders())].at(-1) ?? [];
     if (await office.commit(commandOf("shipped", seat, number)))

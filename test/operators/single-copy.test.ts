@@ -1,4 +1,7 @@
-/** The steps that rescue a market with a single replica. test/processes/printed-recovery.test.ts runs them as commands. */
+/**
+ * Tests the procedures that rescue a market with a single replica. test/processes/printed-recovery.test.ts runs the
+ * same steps as real commands.
+ */
 import assert from "node:assert/strict";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -17,7 +20,7 @@ import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { BoxOffice } from "./box-office.ts";
 import { World } from "./world.ts";
 
-test("a single replica with a compacted log and an order that exists nowhere else", async (t) => {
+test("a single-replica market can be rescued when its log is compacted and its newest order is only in that log", async (t) => {
   const world = new World(temporaryDirectory(t));
   const market = world.emptyVolume();
   await world.run(market, ["sold", "archive", "compact"]);
@@ -25,7 +28,7 @@ test("a single replica with a compacted log and an order that exists nowhere els
   const data = market.path;
 
   await t.test(
-    "the backup procedure for a full disk saves both orders, and leaves no scratch files",
+    "backing up a replica whose disk is full, using another disk, saves the orders from both its database and its log",
     async () => {
       const [log, otherDisk] = [present((await replicaLogs(data))[0], "the log"), temporaryDirectory(t)];
       const output = new CopyOutput(new MemoryObjects());
@@ -35,24 +38,32 @@ test("a single replica with a compacted log and an order that exists nowhere els
     },
   );
 
-  await t.test("`check --deep` advises `repair` only where other replicas can help", async () => {
-    const three = clusterOf();
-    const one = { ...three, processes: three.processes.filter(({ name }) => name === "order-1") };
-    const advice = async (cluster: typeof three) =>
-      (await repairAdvice(data, cluster, ["order-1"])).join("\n").match(/(?<=^ {4}bazaar )\w+|--keep-log/gm);
-    assert.deepEqual(await advice(one), ["down", "restore", "--keep-log", "up"]);
-    assert.deepEqual(await advice(three), ["repair"]);
-  });
+  await t.test(
+    "`check --deep` advises `repair` for a damaged replica if there are others, and a restore if it is the only one",
+    async () => {
+      const three = clusterOf();
+      const one = { ...three, processes: three.processes.filter(({ name }) => name === "order-1") };
+      const advice = async (cluster: typeof three) =>
+        (await repairAdvice(data, cluster, ["order-1"]))
+          .join("\n")
+          .match(/(?<=^ {4}bazaar )\w+|--keep-log/gm);
+      assert.deepEqual(await advice(one), ["down", "restore", "--keep-log", "up"]);
+      assert.deepEqual(await advice(three), ["repair"]);
+    },
+  );
 
-  await t.test("--auto-restore replaces a database with bad pages, and keeps both orders", async () => {
-    const file = storeFile(join(data, "order-1"));
-    writeFileSync(file, readFileSync(file).fill(0x5a, 4_096, 3 * 4_096));
-    const said: string[] = [];
-    await requireDatabase({ data, archive: world.archive }, true, (line) => said.push(line));
-    assert.match(said.join("\n"), /is damaged.*Rebuilding the database/s);
-    const office = await BoxOffice.open(data);
-    const orders = await office.orders();
-    await office.close();
-    assert.deepEqual([...orders.keys()], ["seat 0", "seat 1"]);
-  });
+  await t.test(
+    "--auto-restore rebuilds a database that has corrupt pages without losing an order",
+    async () => {
+      const file = storeFile(join(data, "order-1"));
+      writeFileSync(file, readFileSync(file).fill(0x5a, 4_096, 3 * 4_096));
+      const said: string[] = [];
+      await requireDatabase({ data, archive: world.archive }, true, (line) => said.push(line));
+      assert.match(said.join("\n"), /is damaged.*Rebuilding the database/s);
+      const office = await BoxOffice.open(data);
+      const orders = await office.orders();
+      await office.close();
+      assert.deepEqual([...orders.keys()], ["seat 0", "seat 1"]);
+    },
+  );
 });

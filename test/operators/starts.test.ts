@@ -1,4 +1,7 @@
-/** Tests startup messages and outcomes that the seeded histories do not check. `World` also checks each start here. */
+/**
+ * Tests how `bazaar up` compares a data directory with the backup archive: the messages and outcomes that the random
+ * tests do not check. The `World` helper also verifies every start in this file.
+ */
 import assert from "node:assert/strict";
 import { globSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -20,7 +23,9 @@ import { BoxOffice, priceMinor, seats } from "./box-office.ts";
 import { maintain, overridesIn, refusalOf } from "./commands.ts";
 import { type Directory, World } from "./world.ts";
 
-/** A market with one order, and a snapshot of its directory. */
+/**
+ * Creates a market with one order, a backup and an archive, and takes a snapshot (a plain copy) of its data directory.
+ */
 async function begin(t: TestContext) {
   const world = new World(temporaryDirectory(t));
   const market = world.emptyVolume();
@@ -41,7 +46,7 @@ function damage(pattern: string): void {
   truncateSync(present(globSync(pattern).sort().at(-1), pattern), 5);
 }
 
-test("an outdated snapshot is refused even with a new archive, and an override does not cover later losses", async (t) => {
+test("`up` refuses an old copy of a data directory that lacks archived orders, and an override covers only the orders known when it was printed", async (t) => {
   const { world, market, id, snapshot, up } = await begin(t);
   await world.run(market, ["sold", "sold", "refunded", "archive"]);
   const refusal = await up(snapshot);
@@ -55,7 +60,7 @@ test("an outdated snapshot is refused even with a new archive, and an override d
   assert.match(await up(snapshot, overridesIn(refusal)), /3 orders/);
 });
 
-test("a diverged snapshot that has passed the archive's position is refused, even after log compaction", async (t) => {
+test("`up` refuses a copy of a data directory that lacks an archived order, even if its own log has since grown longer and been compacted", async (t) => {
   const { world, market, folder, snapshot, up } = await begin(t);
   await world.run(market, ["sold", "archive"]);
   world.setHidden(folder, true);
@@ -67,7 +72,7 @@ test("a diverged snapshot that has passed the archive's position is refused, eve
   assert.equal(folder.facts.length, 2, "nothing was written into the folder");
 });
 
-test("a missing active hold makes data outdated, but missing ticks and released holds do not", async (t) => {
+test("`up` refuses a data directory that lacks an archived active hold, but accepts it once that hold has been released", async (t) => {
   const { world, market, snapshot, up } = await begin(t);
   const commit = async (command: object): Promise<void> => {
     const office = await BoxOffice.open(market.path);
@@ -94,7 +99,7 @@ test("a missing active hold makes data outdated, but missing ticks and released 
   assert.equal(await up(snapshot), "started");
 });
 
-test("with a damaged archive, outdated data is still refused, and current data and backups are accepted", async (t) => {
+test("if the archive is damaged, `up` still refuses an outdated data directory, and starts an up-to-date one", async (t) => {
   const { world, market, folder, snapshot, up } = await begin(t);
   await world.run(market, ["sold", "back-up", "archive"]);
   const restored = await world.restore(present(world.backups[1], "the backup"));
@@ -108,7 +113,7 @@ test("with a damaged archive, outdated data is still refused, and current data a
   }
 });
 
-test("an older full copy is replayed on disk if the newest is damaged", async (t) => {
+test("if the archive's newest full copy is damaged, `up` uses an older one to count the orders that a data directory lacks", async (t) => {
   const { world, market, folder, snapshot, up } = await begin(t);
   await world.run(market, ["sold", "full-copy"]);
   damage(join(folder.path, "copies/*/part-*"));
@@ -116,7 +121,7 @@ test("an older full copy is replayed on disk if the newest is damaged", async (t
   assert.deepEqual(globSync(join(snapshot.path, "*.tmp")), []);
 });
 
-test("a restored market accounts for the sales and refunds of a deleted archive folder", async (t) => {
+test("after a market's archive folder is deleted, `up` still detects outdated data from the folder of a market that was restored from it", async (t) => {
   const { world, market, folder, snapshot, up } = await begin(t);
   await world.run(market, ["sold", "archive", "refunded", "archive"]);
   await world.run(await world.restore(folder, folder.moments[1]), ["archive"]);
@@ -126,7 +131,7 @@ test("a restored market accounts for the sales and refunds of a deleted archive 
   assert.match(await warningsOf(market), /has a newer restore/);
 });
 
-test("a market restored to an earlier time is outdated only if the original sells after the restore", async (t) => {
+test("`up` accepts a market that was restored to an earlier time, until the original market archives a new order", async (t) => {
   const { world, market, folder, up } = await begin(t);
   await world.run(market, ["sold", "sold", "archive"]);
   const rewound = await world.restore(folder, folder.moments[0]);
@@ -136,7 +141,7 @@ test("a market restored to an earlier time is outdated only if the original sell
   assert.match(await up(rewound), / 1 order until/);
 });
 
-test("acknowledging an unreadable archive folder does not waive its sales, which need their own acknowledgement", async (t) => {
+test("acknowledging the warning about an unreadable archive folder does not excuse the orders found in it once it is readable again", async (t) => {
   const { world, folder, up } = await begin(t);
   world.setHidden(folder, true);
   const created = world.emptyVolume();
@@ -155,7 +160,7 @@ test("acknowledging an unreadable archive folder does not waive its sales, which
   assert.equal(await up(await world.restore(present(world.folders[1], "its folder"))), "started");
 });
 
-test("--auto-restore does not carry over a cancellation from an ignored trial market", async (t) => {
+test("--auto-restore does not import a cancellation made in a trial restore whose archive folder the operator chose to ignore", async (t) => {
   const { world, folder, up } = await begin(t);
   await world.run(await world.restore(folder), ["cancelled", "archive"]);
   const trial = basename(present(world.folders[1], "its folder").path);
@@ -175,7 +180,7 @@ test("--auto-restore does not carry over a cancellation from an ignored trial ma
   }
 });
 
-test("each start without the archive warns, until the archive is back", async (t) => {
+test("`up` warns at every start while the archive is missing, even after an acknowledgement, until the archive is back", async (t) => {
   const { world, market, up } = await begin(t);
   writeFileSync(join(market.path, "archive"), world.archive);
   renameSync(world.archive, `${world.archive}-away`);
@@ -188,7 +193,7 @@ test("each start without the archive warns, until the archive is back", async (t
   assert.equal(await warningsOf(market), "");
 });
 
-test("an operator's decisions under version 0.4 to rewind or ignore a market are still respected", async (t) => {
+test("`up` still honours a point-in-time restore or an --ignore-archived override that was recorded by version 0.4", async (t) => {
   const { world, market, folder, id, up } = await begin(t);
   await world.run(market, ["sold", "archive"]);
   const rewound = await world.restore(folder, folder.moments[0]);

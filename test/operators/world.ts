@@ -1,4 +1,7 @@
-/** An operator's data directories, backup files and archive. One market runs at a time, and each start is checked. */
+/**
+ * Simulates an operator's data directories, backup files and archive. Only one market runs at a time, and every start
+ * is checked against the real-world ledger.
+ */
 import assert from "node:assert/strict";
 import { cpSync, globSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -18,24 +21,33 @@ import { type Action, type Fact, Ledger } from "./ledger.ts";
 /** A data directory, a backup file, or a market's folder in the archive. */
 export interface Source {
   readonly path: string;
-  /** The events whose loss the operator has accepted. All copies of one market share this set. */
+  /**
+   * The real-world events, such as sales, whose loss the operator has accepted. All copies of one market share this
+   * set.
+   */
   readonly excused: Set<Fact>;
 }
 
 export interface Directory extends Source {
-  /** For each archive folder, the events whose accepted loss `up` must remember. */
+  /**
+   * For each archive folder, the events that the operator has explicitly chosen to drop. `up` must not refuse to start
+   * because of them.
+   */
   readonly chosen: Map<Folder, readonly Fact[]>;
 }
 
 export interface Folder extends Source {
   readonly objects: MarketObjects;
   facts: readonly Fact[];
-  /** The times that can be restored. */
+  /** The times to which a market can be restored from this archive folder. */
   moments: number[];
   isHidden: boolean;
 }
 
-/** With `crash`, the database loses all entries of this run. With `lose-writes`, the log does too. */
+/**
+ * One thing that happens while a market runs. With `crash`, the database loses everything written since this start.
+ * With `lose-writes`, the log does too.
+ */
 export type Step =
   | Action
   | "sold-and-held"
@@ -48,7 +60,10 @@ export type Step =
   | "crash"
   | "lose-writes";
 
-/** Saves the files whose writes these steps will lose. Returns a function that restores the saved files. */
+/**
+ * If the steps include a crash or lost writes, saves the affected files, and returns a function that puts them back to
+ * simulate the loss.
+ */
 function prepareDamage(data: string, steps: readonly Step[]): (() => void) | undefined {
   if (!steps.includes("crash") && !steps.includes("lose-writes")) return undefined;
   const [replica, saved] = [join(data, "order-1"), `${data}.saved`];
@@ -103,7 +118,10 @@ export class World {
     return copy;
   }
 
-  /** A point-in-time restore may lose later sales, but no shipment and no refund. */
+  /**
+   * Restores a backup or archive folder into a new data directory. With `untilMs`, later sales may be lost, but no
+   * shipment or refund.
+   */
   async restore(source: Source | Folder, untilMs?: number): Promise<Directory> {
     const dropped = this.#ledger.facts.filter(
       ({ action, atMs }) => action === "sold" && atMs > (untilMs ?? atMs),
@@ -117,7 +135,10 @@ export class World {
     return directory;
   }
 
-  /** A hidden folder is listed, but each read fails. Self-referencing symlinks achieve that even for root. */
+  /**
+   * Makes an archive folder unreadable, or readable again. Its files are replaced by symlinks to themselves, so that
+   * reading fails even for root.
+   */
   setHidden(folder: Folder, isHidden: boolean): void {
     const { path } = folder;
     this.trace.push(`${basename(path)} becomes ${isHidden ? "unreadable" : "readable"}`);
@@ -132,7 +153,10 @@ export class World {
     }
   }
 
-  /** Keeps the newest full copy and the log after it, as the end of the retention period does. */
+  /**
+   * Deletes all but the newest full copy and the log after it from an archive folder, as when the retention period
+   * ends.
+   */
   async prune(folder: Folder): Promise<void> {
     const { objects, path } = folder;
     this.trace.push(`${basename(path)} is pruned`);
@@ -143,7 +167,9 @@ export class World {
     folder.moments = folder.moments.filter((moment) => moment > atMs);
   }
 
-  /** Starts a directory, takes the steps, and stops it. Returns the refusal if `up` refuses. */
+  /**
+   * Starts the market in a data directory, runs the steps, and stops it. If `up` refuses to start, returns its message.
+   */
   async run(
     directory: Directory,
     steps: readonly Step[],
@@ -160,7 +186,8 @@ export class World {
       }
     }
     const putBack = prepareDamage(path, steps);
-    // A replica compacts only the entries that its database keeps.
+    // Skip compaction if the database will lose its writes, because a real replica compacts only entries that are
+    // safely stored.
     const possible = putBack === undefined ? steps : steps.filter((step) => step !== "compact");
     const office = await BoxOffice.open(path);
     try {
@@ -177,12 +204,13 @@ export class World {
     return refusal;
   }
 
-  /** Starts with the flags that a refusal has printed. */
+  /** Starts a market despite a refusal, using the `--ignore-archived` flags that the refusal suggested. */
   async override(directory: Directory, refusal: string, steps: readonly Step[]): Promise<void> {
     const own = containsCluster(directory.path) && readOrigin(directory.path).cluster;
     for (const folder of this.folders.filter(({ path }) => refusal.includes(path))) {
       for (const fact of folder.facts) directory.excused.add(fact);
-      // The operator's override for the market's own folder expires when another copy of the market writes there.
+      // Remember the override only for other markets' folders. For the market's own folder, it expires when another
+      // copy of the market writes there.
       if (basename(folder.path) !== own) directory.chosen.set(folder, folder.facts);
     }
     assert.equal(await this.run(directory, steps, overridesIn(refusal)), undefined, "the printed flags work");

@@ -1,6 +1,6 @@
 /**
- * A replica that was down while many orders were placed comes back while more are placed: from the log if the others
- * still have the missing entries, otherwise by copying another replica's state.
+ * Proves that a replica that missed many orders while it was down catches up while new orders keep arriving. It catches
+ * up from the log if the others still have the missing entries, and otherwise by copying another replica's state.
  */
 import type { Market } from "../../lab/harness/market.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -10,11 +10,11 @@ import type { Findings } from "./findings.ts";
 
 export interface CatchUpOptions {
   readonly orders: number;
-  /** With `copy`, the market must keep little of its log. */
+  /** How the replica is expected to catch up. For `copy`, the market must be configured to retain little of its log. */
   readonly by: "log" | "copy";
 }
 
-/** Below this rate a replica would hardly catch up while new orders arrive. */
+/** The minimum acceptable catch-up rate. Below it, a replica could hardly keep up with newly arriving orders. */
 const ordersPerSecondMin = 1_000;
 const startMs = 10_000;
 

@@ -1,7 +1,7 @@
 /**
- * Runs one competing load in a process of its own, on the given port, until its input ends. Prints an empty line when
- * it sends the first requests, and at the end the number of replies by status. It has the lowest priority, because its
- * clients stand for other machines.
+ * A child process that sends one competing load to the given port until its standard input closes. It prints an empty
+ * line when it starts sending, and at the end the number of replies per status. It runs at the lowest priority, because
+ * real clients would be on other machines.
  */
 import { writeFileSync } from "node:fs";
 import { setPriority } from "node:os";
@@ -9,13 +9,13 @@ import { setPriority } from "node:os";
 const niceness = 19;
 setPriority(niceness);
 try {
-  // Linux divides the processors between sessions first (sched(7), "The autogroup feature"). So between this process
-  // and the market, which are in different sessions, only the priority of its session counts.
+  // Lower the priority of this process's session too. Linux divides processor time between sessions first (sched(7),
+  // "The autogroup feature"), and the market runs in another session.
   writeFileSync("/proc/self/autogroup", `${niceness}`);
 } catch {
   // This is not Linux, or the kernel lacks this feature.
 }
-// Loaded afterwards, because this takes much processor time when several loads start at once.
+// Import only after lowering the priority, because loading takes much processor time when several loads start at once.
 const { competingLoads } = await import("./competing-load.ts");
 const [name, port] = process.argv.slice(2);
 const load = competingLoads.find((one) => one.name === name);

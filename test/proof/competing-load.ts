@@ -1,6 +1,6 @@
 /**
- * Requests that must not delay a market's orders: searches, order lists, filters, replies that the client never
- * reads, and very large batches. Each kind has a fixed number of clients and runs until it is stopped.
+ * Heavy requests that must not delay a market's orders: searches, order lists, filters, replies that the client never
+ * reads, and very large batches. Each load has a fixed number of clients, and runs until it is stopped.
  */
 import { Agent, type OutgoingHttpHeaders, request } from "node:http";
 import { connect } from "node:net";
@@ -10,7 +10,7 @@ import { busyCustomer, rareItem, resource, wideCustomer, wideLines } from "./lar
 export const loadKinds = ["searches", "lists", "filter", "batches", "silent-readers"] as const;
 export type LoadKind = (typeof loadKinds)[number];
 
-/** Stands for the status of a batch that was answered with 200, but has an error for some of its orders. */
+/** A pseudo-status under which to count a batch that was answered with 200, but in which some orders failed. */
 const partlyFailed = 207;
 
 /** Called with the status of each reply; 0 if the connection ended without one. */
@@ -19,13 +19,13 @@ type StatusCounter = (status: number) => void;
 export interface CompetingLoad {
   readonly name: string;
   readonly kind: LoadKind;
-  /** Whether this load is part of the combined load. */
+  /** Whether this load is included when all kinds of load run together. Lighter variants of a load are not. */
   readonly isLargest: boolean;
   run(port: number, signal: AbortSignal, count: StatusCounter): Promise<void>;
 }
 
 const host = "127.0.0.1";
-/** Pause after a refusal. */
+/** How long a client waits after a refused request before it sends the next. */
 const pauseAfterRefusalMs = 250;
 const errorField = '{"error":';
 const batchWithinMs = 60_000;
@@ -37,7 +37,7 @@ interface LoadRequest {
   readonly body?: string;
 }
 
-/** Resolves to the status after the whole reply has arrived. */
+/** Sends one request, and resolves to its status once the whole reply has arrived, or to 0 if the connection fails. */
 function ask(port: number, agent: Agent, { path, body }: LoadRequest, signal: AbortSignal): Promise<number> {
   const headers: OutgoingHttpHeaders =
     body === undefined
@@ -67,7 +67,7 @@ interface RequestLoadOptions {
   readonly name: string;
   readonly kind: LoadKind;
   readonly isLargest?: boolean;
-  /** Each client sends its next request as soon as it has an answer. */
+  /** The number of concurrent clients. Each sends its next request as soon as the previous one is answered. */
   readonly clients: number;
   readonly next: (number: number) => LoadRequest;
 }
@@ -78,7 +78,8 @@ function requestLoad({ name, kind, isLargest = true, clients, next }: RequestLoa
     let number = 0;
     const client = async (): Promise<void> => {
       while (!signal.aborted) {
-        // The market would go on with an abandoned batch, and disturb the next measurement.
+        // Wait for a batch's reply even after the load is stopped. The market would keep processing an abandoned batch,
+        // and disturb the next measurement.
         const isAwaited = kind === "batches";
         const status = await ask(
           port,
@@ -97,12 +98,12 @@ function requestLoad({ name, kind, isLargest = true, clients, next }: RequestLoa
   return { name, kind, isLargest, run };
 }
 
-/** Clients that request a long list and never read the reply. Each reconnects from time to time. */
+/** Creates a load of clients that request a long list and never read the reply. Each reconnects every few seconds. */
 function nonReadingLoad(name: string, clients: number, path: string): CompetingLoad {
   const client = async (port: number, signal: AbortSignal): Promise<void> => {
     const socket = connect({ host, port });
     socket.on("error", () => undefined);
-    // Node reads until its buffer is full, and then stops.
+    // The socket has no data listener, so Node stops reading once its buffer is full.
     socket.write(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
     await sleep(silentMs, undefined, { signal }).catch(() => undefined);
     socket.destroy();
@@ -119,7 +120,7 @@ function nonReadingLoad(name: string, clients: number, path: string): CompetingL
   return { name, kind: "silent-readers", isLargest: true, run };
 }
 
-/** Searches for a new text each time, so that no cache can answer. */
+/** Builds a search request with a new search text each time, so that no cache can answer it. */
 const search = (number: number): LoadRequest => ({ path: `/${resource}?q=nowhere-${number}` });
 const listPath = "/orders?limit=1000";
 const wideListPath = `${listPath}&customer=${wideCustomer}`;

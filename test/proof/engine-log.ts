@@ -1,7 +1,7 @@
 /**
- * Fault injection on a market whose log is on an external engine (docs/several-machines.md): the faults of `torture`
- * that concern the market's own processes, and at the same time the engine's servers are killed and paused, one after
- * another. With PostgreSQL, the primary dies once and a standby takes its place.
+ * Injects faults into a market whose log is stored in etcd or PostgreSQL (docs/several-machines.md). The market's own
+ * processes suffer the faults of `bazaar torture`, while the etcd or PostgreSQL servers are killed and paused one at a
+ * time. With PostgreSQL, the primary is killed once, and a standby is promoted.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../../lab/harness/market.ts";
@@ -19,7 +19,7 @@ import {
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { type Findings, rounded } from "./findings.ts";
 
-/** These faults concern only the embedded log, or its choice of a leader. */
+/** Faults that are skipped here, because they affect only the built-in Raft log or its leader election. */
 const embeddedLogFaults: ReadonlySet<FaultKind> = new Set([
   "failed-sync",
   "hung-disk",
@@ -41,13 +41,15 @@ interface InjectedFault {
   readonly to: number;
 }
 
-/** The servers of an engine, and what may happen to them while a majority of them works. */
+/**
+ * The etcd or PostgreSQL servers that store a market's log, with a way to inject faults that leave a majority running.
+ */
 export interface EngineServers {
-  /** The address for `up --log`. */
+  /** The URL to pass to `bazaar up --log`. */
   readonly url: string;
   /**
-   * Break one server, and let it run again. `share`: how much of the time has passed. Resolves to what was done;
-   * `undefined`: nothing, because no server may fail any more.
+   * Kills or pauses one server, and brings it or a replacement back. `share` is the fraction of the test's duration
+   * that has passed. Resolves to a description of the fault, or to `undefined` if no further server may fail.
    */
   strike(random: Random, share: number): Promise<string | undefined>;
   close(): Promise<void>;
@@ -79,7 +81,7 @@ export async function startEtcd(): Promise<EngineServers> {
   };
 }
 
-/** With `isDurable`, writes are synced to disk as in production. */
+/** Starts a PostgreSQL primary with two standbys. With `isDurable`, they sync writes to disk as in production. */
 export async function startPostgres(isDurable = false): Promise<EngineServers> {
   if (!hasPostgres) throw new Error("PostgreSQL is not installed");
   const names = ["a", "b", "c"] as const;
@@ -99,7 +101,7 @@ export async function startPostgres(isDurable = false): Promise<EngineServers> {
         await cluster.promote(b, c);
         return `the primary killed, and a standby promoted after ${ms} ms`;
       }
-      // After the promotion there are two servers, and every write needs both.
+      // Inject no more faults after the promotion: only two servers remain, and every write needs both.
       if (isPromoted) return undefined;
       const standby = random() < 0.5 ? c : b;
       await cluster.kill(standby);

@@ -1,6 +1,7 @@
 /**
- * Falsifies a correct, complete history in several ways, each of which breaks certain rules, and verifies that the
- * checker detects every one. A checker that accepts everything would prove nothing.
+ * Tests the consistency checker itself, because one that accepts everything would prove nothing. It takes a correct
+ * recorded history of client operations, injects one violation at a time (a falsification), and verifies that the
+ * checker detects each.
  */
 import { checkByPosition } from "../../lab/check/by-position.ts";
 import type { HistoryHeader, Operation } from "../../lab/check/history.ts";
@@ -11,7 +12,7 @@ type Operations = readonly Operation[];
 
 interface Falsification {
   readonly name: string;
-  /** The checker must report at least one of these rules. */
+  /** The checker must report a violation of at least one of these consistency rules. */
   readonly rules: readonly Rule[];
   /** Returns a falsified copy of the history, or `undefined` if the history has no suitable operation. */
   readonly falsify: (operations: Operations) => Operations | undefined;
@@ -30,7 +31,10 @@ const endOf = ({ end }: Operation): number => end ?? Number.POSITIVE_INFINITY;
 const positionOf = ({ position }: Operation): number => position ?? 0;
 const before = (a: Operation, b: Operation): boolean => endOf(a) < b.start;
 
-/** The later half of the operations, so that there are earlier ones to contradict. */
+/**
+ * Returns the later half of the operations by start time. Falsifying one of these leaves earlier operations to
+ * contradict it.
+ */
 function laterHalf(operations: Operations): Operations {
   const ordered = operations.toSorted((a, b) => a.start - b.start);
   return ordered.slice(ordered.length >> 1);
@@ -44,7 +48,10 @@ function replace(
   return operations.map((operation) => changed.get(operation) ?? operation);
 }
 
-/** Makes a read or a list return the result of an older read or list, if there is one. */
+/**
+ * Returns a copy of the history in which the read `late` has the result of the older read `old`, or `undefined` without
+ * `old`.
+ */
 function injectStaleRead(
   operations: Operations,
   late: Operation,
@@ -56,7 +63,10 @@ function injectStaleRead(
   return replace(operations, [late, { ...late, position, ...state }]);
 }
 
-/** The first result of `falsify` for an operation of the later half. */
+/**
+ * Tries `falsify` on each of the later half of the candidates, and returns the first falsified history that it
+ * produces.
+ */
 function firstFalsification(
   candidates: Operations,
   falsify: (operation: Operation) => Operations | undefined,
@@ -68,7 +78,7 @@ function firstFalsification(
   return undefined;
 }
 
-/** Change one matching operation of the later half. */
+/** Creates a falsification that applies `change` to one matching operation in the later half of the history. */
 function alter(
   matches: (operation: Operation) => boolean,
   change: (operation: Operation) => Operation,
@@ -97,8 +107,9 @@ function itemsOf({ item, lines }: Operation): readonly string[] {
 }
 
 /**
- * A read misses an unacknowledged order, although one witness had already seen a state with that order. A short history
- * may have no such race, so this makes one: it delays all other answers, which by itself keeps a history correct.
+ * Creates a falsification in which a read misses a still unacknowledged order, although an earlier operation (the
+ * witness) had already seen that order's effect. A short history may contain no such race, so it is created by delaying
+ * all other replies, which by itself violates nothing.
  */
 function missWitnessedOrder(isWitness: (one: Operation, item: string) => boolean): Falsification["falsify"] {
   return (operations) =>
@@ -221,7 +232,8 @@ const falsifications: readonly Falsification[] = [
     falsify: alter(isList, withOneMore),
   },
   {
-    // What one front-end showed before the order was answered is missing at another front-end.
+    // One front-end showed an order's effect before the order was answered, and a later read at another front-end
+    // misses it.
     name: "a delivery that went backward",
     rules: ["backward-read", "real-time-read"],
     falsify: missWitnessedOrder((one, item) => isRead(one) && one.item === item),
@@ -244,7 +256,10 @@ const falsifications: readonly Falsification[] = [
   },
 ];
 
-/** Falsify copies of a history (JSON Lines) in every way. Each must be rejected by an expected rule. */
+/**
+ * Applies every falsification to a copy of a history (JSON Lines), and records a fault unless the checker rejects it
+ * for an expected reason.
+ */
 export function requireFalsificationsRejected(history: string, findings: Findings): void {
   const [header = "", ...lines] = history.trimEnd().split("\n");
   const operations = lines.map((line) => JSON.parse(line) as Operation);

@@ -1,6 +1,6 @@
 /**
- * Collects the results of a proof: figures, violations, and results that were only too slow. Tests only check for
- * violations, because times depend on the machine.
+ * Collects the results of a proof (a long test on real processes): measured figures, violations, and timing limits that
+ * were missed. Ordinary tests check only the violations, because timings depend on the machine.
  */
 export interface ProofReport {
   readonly proof: string;
@@ -27,7 +27,7 @@ export class Findings {
     if (!condition) this.faults.push(fault);
   }
 
-  /** Add a violation unless the text is empty. */
+  /** Records the text as a violation, unless it is empty. */
   none(fault: string): void {
     if (fault !== "") this.faults.push(fault);
   }
@@ -41,7 +41,7 @@ export class Findings {
   }
 }
 
-/** Rounds to tenths, for the report. */
+/** Rounds a figure to one decimal place for the report. */
 export const rounded = (value: number): number => Math.round(value * 10) / 10;
 
 export function formatProof({ proof, figures, faults, late }: ProofReport): string {
@@ -52,7 +52,7 @@ export function formatProof({ proof, figures, faults, late }: ProofReport): stri
   return `${proof}: ${verdict}\n${lines.join("\n")}\n`;
 }
 
-/** The exit code of a proof. */
+/** Returns 0 if the proof passed, or 3 if it found a violation or missed a timing limit. */
 export function proofExitCode({ faults, late }: ProofReport): 0 | 3 {
   return faults.length + late.length === 0 ? 0 : 3;
 }

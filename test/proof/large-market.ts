@@ -1,7 +1,7 @@
 /**
- * Creates a market with many items and a long history, for `npm run proof -- orders-first`. It has customers with
- * many orders, one of them with almost a third of all; an item that this customer never bought; and orders with 100
- * lines.
+ * Creates a market with many items and a long order history, for `npm run proof -- orders-first`. The data is skewed to
+ * make queries expensive: one customer has almost a third of all orders, one item was never bought by that customer,
+ * and some orders have 100 lines.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -26,7 +26,10 @@ const initialStock = 1_000_000_000;
 
 const itemName = (id: number): string => (id === 2 ? rareItem : `ware ${id}`);
 
-/** Options for a new market with this many items in `directory`, or for the market that already exists there. */
+/**
+ * Returns the start options for a market in `directory`. Unless one exists there, it first writes a definition with
+ * this many items.
+ */
 export function largeMarket(directory: string, items: number): MarketOptions {
   const file = join(directory, "market.json");
   if (existsSync(join(directory, "data", "cluster.json"))) return { directory };
@@ -43,7 +46,7 @@ export function largeMarket(directory: string, items: number): MarketOptions {
   return { directory, words: ["--market", file] };
 }
 
-/** How many items the market in `directory` was bootstrapped with. */
+/** Reads the number of items from the market definition in `directory`. */
 export function itemsOf(directory: string): number {
   const file = JSON.parse(readFileSync(join(directory, "market.json"), "utf8")) as {
     items: readonly unknown[];
@@ -51,14 +54,17 @@ export function itemsOf(directory: string): number {
   return file.items.length;
 }
 
-/** The maximum number of lines, in few characters, so that a request body holds as many orders as possible. */
+/**
+ * Returns the maximum number of order lines, written compactly so that a request body can hold as many such orders as
+ * possible.
+ */
 export function wideLines(): readonly { readonly id: number; readonly quantity: number }[] {
   return Array.from({ length: linesPerOrder }, (_, i) => ({ id: i + 1, quantity: 1 }));
 }
 
-/** Order number `i` of the history. */
+/** Builds the body of the `i`-th order with which the market is filled. */
 function pastOrder(i: number, items: number): Readonly<Record<string, unknown>> {
-  // The spread is deterministic, but gives consecutive orders different items and customers.
+  // A deterministic pseudo-random number, so that consecutive orders get different items and customers.
   const spread = (i * 7_919) % 1_000_003;
   const isBusy = i % 10 < 3;
   const isRare = !isBusy && i % 100 === 99;
@@ -73,7 +79,7 @@ export async function ordersOf(market: Market): Promise<number> {
   return Math.max(...(await market.status()).processes.map((row) => row.orders ?? 0));
 }
 
-/** Place orders until the market has `total`. Resolves to how many were placed. */
+/** Places orders until the market has `total` of them. Resolves to the number of orders placed. */
 export async function fill(market: Market, items: number, total: number): Promise<number> {
   const before = await ordersOf(market);
   if (before >= total) return 0;
@@ -97,7 +103,10 @@ export async function fill(market: Market, items: number, total: number): Promis
   return (await ordersOf(market)) - before;
 }
 
-/** Retries if the outcome is unknown, so the market may get slightly more orders. */
+/**
+ * Places a batch of orders. It retries without an idempotency key, so the market may end up with slightly more orders
+ * than intended.
+ */
 async function place(market: Market, orders: readonly unknown[]): Promise<void> {
   for (let attempt = 0; attempt < retriesMax; attempt++) {
     const answer = await call(`${market.url}/orders/batch`, { body: { orders } });

@@ -1,7 +1,7 @@
 /**
- * Simulates the browser pages of the live-stock proof, in a separate thread so that they do not delay its orders. The
- * thread reports when all pages have their first event. For each duration that it is sent, it then measures and returns
- * a `PageMeasurement`.
+ * Simulates the browser pages that watch the live stock stream in `npm run proof -- live-stock`. It runs in a worker
+ * thread, so that it does not delay the proof's orders. The thread posts a message once every page has received its
+ * first event. Each time it is then sent a duration, it measures for that long, and replies with a `PageMeasurement`.
  */
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,7 +10,7 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import { poll } from "../../lab/harness/wait.ts";
 import { type Times, timesOf } from "./steady-client.ts";
 
-/** The market has one item, and each of its orders takes one unit. */
+/** The worker's options. It assumes that the market has only this item, and that every order takes one unit. */
 export interface PagesOptions {
   readonly port: number;
   readonly pages: number;
@@ -18,9 +18,9 @@ export interface PagesOptions {
 }
 
 export interface PageMeasurement {
-  /** The time from sending an order until a page has an event that includes it, over all pages. */
+  /** The latency from sending an order until a page receives a stock update that includes it, over all pages. */
   readonly delays: Times;
-  /** Pages that were closed, whose count went up, or that never heard of an order. */
+  /** The number of pages whose stream was closed, whose stock count went up, or that missed the last order. */
   readonly wrong: number;
 }
 
@@ -31,7 +31,10 @@ interface Page {
 
 const { port, pages: count, item } = workerData as PagesOptions;
 const openedAtOnce = 100;
-/** This interval is deliberately not a multiple of the update interval. */
+/**
+ * The time between test orders. It is deliberately not a multiple of the interval at which the market sends stock
+ * updates.
+ */
 const probeEveryMs = 370;
 
 function open(): Promise<Page> {

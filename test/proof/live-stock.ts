@@ -1,6 +1,6 @@
 /**
- * Many pages watch one item on one front-end while it is ordered. Measures their cost, their lag, and the effect on
- * order latency.
+ * Lets many browser pages watch one item's live stock on one front-end while orders are placed. Measures the pages'
+ * cost to the front-end, how late their updates arrive, and their effect on order latency.
  */
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -23,7 +23,7 @@ const pace = {
   nextOrder: () => ({ name: item.name, quantity: 1 }),
 };
 const delayMsMax = 2_000;
-/** Orders may take this much longer than without pages, in their 99th percentile. */
+/** How much the watching pages may add to the p99 latency of orders. */
 const orderDelayMsMax = 100;
 
 export async function proveLiveStock(

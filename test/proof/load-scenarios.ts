@@ -1,7 +1,8 @@
 /**
- * Proofs under load: faults strike one after another while recorded clients order and read (lab/torture). No client
- * may see an error, the history must be linearizable, and some faults may delay orders only by a limited time. Then
- * copies of the history can be falsified, and each falsification must be detected.
+ * Proofs under load: injects faults one after another while clients order and read, and records their history
+ * (lab/torture). No client may see an error, the history must be linearizable, and some faults may delay orders only
+ * for a limited time. Optionally, violations are then injected into copies of the history, and the checker must detect
+ * each.
  */
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -20,25 +21,28 @@ import { seededRandom } from "../../src/lib/random.ts";
 import { requireFalsificationsRejected } from "./falsify.ts";
 import { type Findings, rounded } from "./findings.ts";
 
-/** The market of these proofs. Its caches hold fewer entries than there are items. */
+/** The options of the market that the load proofs run on. Its caches are too small to hold all items. */
 export const scenarioMarket = { definition: testMarket, frontends: 2, catalogs: 2, cache: 64 } as const;
 
 interface Step {
   readonly kind: FaultKind;
-  /** Drawn if not given. */
+  /** The process or processes to hit. By default they are chosen at random. */
   readonly target?: Target;
   readonly lastsMs?: number;
-  /** The longest time that it may delay orders, if it causes no election. */
+  /**
+   * The longest acceptable pause in orders due to this fault. Unless the fault kills the leader, it is checked only if
+   * no election happened meanwhile.
+   */
   readonly delayMsMax?: number;
 }
 
 const leaseMs = 250;
-/** Delay that a shared machine with two cores may add. */
+/** An allowance for the scheduling delays of a shared machine with two cores. */
 const noiseMs = 250;
-/** P6 promises "a second or so". */
+/** The longest acceptable pause in orders when the leader dies. Promise P6 in GUARANTEES.md says about a second. */
 const failoverMsMax = 2_000;
 
-/** Faults, by their names in reports. */
+/** The faults that a load scenario can inject, keyed by their names in the report. */
 export const steps = {
   "killed leader": { kind: "kill-leader", delayMsMax: failoverMsMax },
   // The front-end resumes with a lease that the next leader does not know.
@@ -48,7 +52,7 @@ export const steps = {
   "killed catalog": { kind: "kill-catalog", delayMsMax: noiseMs },
   "market without catalogs": { kind: "kill-several", target: "all catalogs", delayMsMax: noiseMs },
   "killed market": { kind: "kill-all" },
-  // Long enough for another leader: this one resumes in the belief that it still leads.
+  // The pause is long enough for a new leader to be elected, so the old one resumes believing that it still leads.
   "deposed leader": { kind: "pause-leader", lastsMs: 3_000 },
   "paused leader": { kind: "pause-leader" },
   "paused front-end": { kind: "pause-front-end", delayMsMax: leaseMs + noiseMs },
@@ -59,32 +63,40 @@ export const steps = {
 export type StepName = keyof typeof steps;
 
 export interface LoadScenario extends LoadOptions, Pick<RecordedRunOptions, "directReaders"> {
-  /** How often each fault strikes. They alternate. */
+  /** How many times to inject each fault. The different faults are interleaved. */
   readonly faults?: Partial<Record<StepName, number>>;
-  /** The mean pause before each fault, besides the time until the market is healthy; default 150 ms. */
+  /** The mean wait before each fault, after the market has become healthy again. The default is 150 ms. */
   readonly restMs?: number;
-  /** Place at least this many orders. */
+  /** The scenario keeps running until at least this many orders are placed. */
   readonly orders?: number;
-  /** Where clients send their requests; default: to the front-ends' own ports. */
+  /**
+   * Where clients send requests: to each front-end's own port (the default), to the market's shared public port, or to
+   * both.
+   */
   readonly ports?: "own" | "public" | "all";
   /** After each fault, wait until leadership was transferred back to the replica with the highest id. */
   readonly awaitsTransfers?: true;
-  /** Falsify copies of the history, which must be long enough for that. */
+  /** Also test the checker by injecting violations into copies of the history, which must be long enough for that. */
   readonly falsifies?: true;
 }
 
 interface Struck extends Injected {
   readonly name: StepName;
-  /** Whether the same replica led before and after the fault, in the same term: then no election delayed orders. */
+  /**
+   * Whether the leader and term were the same before and after the fault, so that no election added to the delay of
+   * orders.
+   */
   readonly isAlone: boolean;
 }
 
 const ordersBetween = 30;
 const transferWithinMs = 40_000;
-/** A gap belongs to a transfer if it is within this time of it. */
+/**
+ * A pause in orders is attributed to a leadership transfer if it occurs within this many nanoseconds of the transfer.
+ */
 const aroundNs = 1e9;
 
-/** All faults in turn, until each has struck as often as it should. */
+/** Returns the sequence of faults to inject: each as often as `counts` says, and evenly interleaved. */
 function sequenceOf(counts: Partial<Record<StepName, number>>): readonly StepName[] {
   const places = Object.entries(counts).flatMap(([name, count]) =>
     Array.from({ length: count }, (_, i) => ({ name: name as StepName, at: (i + 0.5) / count })),

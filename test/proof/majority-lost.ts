@@ -1,7 +1,8 @@
 /**
- * Two of three replicas are lost. Orders in flight must end as "outcome unknown", later ones must be refused at once,
- * and reads must say that they cannot be fresh. After the replicas are back, every unknown order is retried under the
- * key from its reply and must then be exactly one order. Refused orders must not have been placed.
+ * Proves what happens when two of three replicas are lost. Orders in flight must end as "outcome unknown" (504), later
+ * orders must be refused at once, and reads must fail unless they allow stale data. After the replicas are back, each
+ * order with an unknown outcome is retried with the idempotency key from its reply, and must then exist exactly once.
+ * Refused orders must not have been placed.
  */
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,7 +13,9 @@ import { sessionLimits } from "../../src/api/http/request/limits.ts";
 import type { Findings } from "./findings.ts";
 
 const body = { lines: [{ id: 1, quantity: 1 }] };
-/** From this time after the loss, every order must be refused at once. The guarantee allows a few seconds. */
+/**
+ * This long after the majority is lost, the market must refuse every order at once. The guarantee allows a few seconds.
+ */
 const refusedFromMs = 3_000;
 const readWithinMs = 3_500;
 const probeEveryMs = 200;
@@ -33,8 +36,8 @@ export async function proveMajorityLost(
   const known = dataOf(await call(url, { body })).order_number;
   const before = dataOf(await call(itemUrl));
   const answers = await loseMajority(market, { orders, known: Number(known) }, findings);
-  // On a busy machine the leader may notice that it is alone before the first order reaches it: then no outcome is
-  // unknown, so try again.
+  // Repeat if no order had an unknown outcome. On a busy machine, the leader may notice that it is alone before the
+  // first order reaches it.
   for (let again = 0; again < repetitionsMax && !answers.some(isUnkeyed); again++) {
     answers.push(...(await loseMajority(market, { orders, known: Number(known) }, findings)));
   }
@@ -56,12 +59,12 @@ export async function proveMajorityLost(
   findings.none(await market.differences("--deep"));
 }
 
-/** Whether the outcome of an order that was sent without a key is unknown. */
+/** Whether this is a 504 (outcome unknown) for an order that had no idempotency key, so that the market issued one. */
 function isUnkeyed({ status, headers }: Answer): boolean {
   return status === 504 && headers.get("idempotency-key")?.startsWith("bz-") === true;
 }
 
-/** Lose two replicas while orders are in flight, bring them back, and return the answers to all orders. */
+/** Takes down both followers while orders are in flight, brings them back, and returns the replies to all orders. */
 async function loseMajority(
   market: Market,
   { orders, known }: { readonly orders: number; readonly known: number },
@@ -94,7 +97,7 @@ async function loseMajority(
   return answers;
 }
 
-/** Send orders at intervals, without waiting for answers, until they are refused at once. */
+/** Sends orders at intervals, without waiting for replies, until three in a row are promptly refused with 503. */
 async function probeUntilRefused(url: string, lostAt: number): Promise<readonly SentOrder[]> {
   const probes: Promise<SentOrder>[] = [];
   let refusals = 0;
@@ -134,8 +137,9 @@ async function readsWithoutMajority(market: Market, known: number, findings: Fin
 }
 
 /**
- * Retry each order under the key from its reply, and once more after the front-end has acknowledged the answers,
- * because the reply to a retry may be lost too. Returns the order numbers.
+ * Retries each order whose outcome was unknown, using the idempotency key from its reply. Because a retry's reply may
+ * be lost too, it retries once more after the front-end has acknowledged the first replies to the replicas. Returns the
+ * order numbers.
  */
 async function retryUnknownOrders(
   url: string,

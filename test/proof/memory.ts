@@ -1,4 +1,7 @@
-/** Memory must stay constant as the history grows, and a long history must not slow down the start. */
+/**
+ * Proves that a replica's memory stays bounded as orders accumulate, and that a long order history does not slow down
+ * its start.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
@@ -8,14 +11,17 @@ import type { Findings } from "./findings.ts";
 const ordersPerBatch = 1_000;
 const batchesAtOnce = 4;
 const firstOrders = 200_000;
-/** Pause before each measurement, so that only retained memory counts. */
+/** How long to idle before each memory measurement, so that only retained memory counts. */
 const pauseMs = 10_000;
 const growthMiBMax = 100;
-/** Intermediate measurements, to tell a plateau from steady growth. */
+/**
+ * The number of further memory measurements while orders are added. Several are needed to tell a plateau from steady
+ * growth.
+ */
 const steps = 4;
 const startMsMax = 5_000;
 
-/** Each batch returns the stock that it takes, so nothing sells out. */
+/** One batch of orders. It alternates buying and selling the same items, so that nothing sells out. */
 const orders = Array.from({ length: ordersPerBatch }, (_, i) => ({
   lines: [{ id: ((i >> 1) % 10) + 1, quantity: 1 }],
   type: i % 2 === 0 ? "buy" : "sell",

@@ -1,4 +1,7 @@
-/** One Idempotency-Key, sent many times at once, across a leader's death and a full restart: one order, one answer. */
+/**
+ * Proves that an order sent many times at once with the same Idempotency-Key is placed once, and always gets the same
+ * answer, even if the leader dies or the whole market restarts.
+ */
 import { type Answer, call, dataOf, metric } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -88,7 +91,8 @@ function judge(key: string, answers: readonly Answer[], findings: Findings): voi
   findings.need(bodies.size === 1, `${key} has several answers: ${[...bodies].slice(0, 3).join(" ")}`);
   const positions = new Set(answers.map(({ headers }) => headers.get("bazaar-position")));
   findings.need(positions.size === 1, `${key} has several positions: ${[...positions].join(" ")}`);
-  // The first answer may have been lost with the leader, after the order was committed.
+  // Zero non-replayed answers are acceptable too: the original answer may have been lost when the leader died after
+  // committing the order.
   const first = answers.filter(isFirst).length;
   findings.need(first <= 1, `${key}: ${first} answers claim to be the first`);
   const echoed = answers.every(({ headers }) => headers.get("idempotency-key") === key);

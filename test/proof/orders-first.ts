@@ -1,7 +1,8 @@
 /**
- * Orders have priority: other requests may become slow or be refused, but no order may be refused or delayed by more
- * than a few heartbeats, and there must be no election. A steady client places and cancels orders while searches,
- * lists, filters, silent readers and large batches compete with it, one kind at a time and all at once.
+ * Proves that orders have priority. Other requests may become slow or be refused, but no order may be refused or
+ * delayed by more than a few heartbeats, and there must be no election. A steady client places and cancels orders while
+ * heavy loads compete with it: searches, lists, filters, clients that never read, and large batches. The loads run one
+ * at a time, and then all together.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -15,9 +16,9 @@ import { fill, itemsOf, ordersOf } from "./large-market.ts";
 import { type Measurement, measure, type Pace, type Times, timesText } from "./steady-client.ts";
 
 export interface OrdersFirstOptions {
-  /** Orders in the market before the measurements. */
+  /** The number of orders with which the market is filled before the measurements. */
   readonly orders: number;
-  /** Duration of each measurement. That of the combined load lasts `combinedDurationFactor` as long. */
+  /** The duration of each measurement. The one with all loads together lasts `combinedDurationFactor` times as long. */
   readonly seconds: number;
   readonly kinds: readonly LoadKind[];
   /** Runs only the combined load, not each kind separately. */
@@ -25,11 +26,17 @@ export interface OrdersFirstOptions {
 }
 
 const pace = { rate: 100, cancelEvery: 10 } as const;
-/** Maximum p99 of orders, relative to the idle market. */
+/** Under competing load, the p99 latency of orders may be at most this multiple of the p99 without that load. */
 const slowdownFactorMax = 3;
-/** With the default of ten seconds, this is long enough to process three batches. */
+/**
+ * How many times longer the measurement with all loads together lasts. With the default of ten seconds, that is enough
+ * for three large batches.
+ */
 const combinedDurationFactor = 3;
-/** "A few heartbeats": maximum delay in addition to the slowest order of the idle market. */
+/**
+ * Under competing load, an order may take this many heartbeat intervals longer than the slowest order without that
+ * load.
+ */
 const heartbeatsMax = 4;
 const preferredLeaderWithinMs = 30_000;
 const healthyWithinMs = 120_000;
@@ -39,13 +46,13 @@ const child = fileURLToPath(new URL("competing-load-child.ts", import.meta.url))
 interface RunningLoad {
   /** Resolves when the first requests are sent. */
   readonly started: Promise<unknown>;
-  /** Stop the load. Resolves to the number of replies by status. */
+  /** Stops the load. Resolves to the number of replies for each HTTP status. */
   stop(): Promise<Readonly<Record<string, number>>>;
   abandon(): void;
 }
 
 function startCompetingLoad({ name }: CompetingLoad, port: number): RunningLoad {
-  // The load runs in a separate OS session, whose priority it lowers.
+  // Detach the child into its own OS session, so that it can lower that session's scheduling priority.
   const clients = spawn(process.execPath, [child, name, `${port}`], {
     stdio: ["pipe", "pipe", "inherit"],
     detached: true,
@@ -74,7 +81,10 @@ async function termOf(market: Market): Promise<number> {
   return (await market.status()).term;
 }
 
-/** Wait until the replica with the highest id leads: that planned transfer must not count as an election under load. */
+/**
+ * Waits until the replica with the highest id leads, so that this planned transfer is not mistaken for an election
+ * caused by load.
+ */
 async function waitForPreferredLeader(market: Market): Promise<void> {
   await market.untilHealthy(healthyWithinMs);
   await eventually(
@@ -84,7 +94,9 @@ async function waitForPreferredLeader(market: Market): Promise<void> {
   );
 }
 
-/** Measure the steady client during these loads. */
+/**
+ * Measures the latency of a steady stream of orders while the given loads compete with it, and records the findings.
+ */
 async function phase(
   market: Market,
   name: string,
@@ -176,10 +188,12 @@ export async function proveOrdersFirst(
     );
     findings.timely(maxMs <= slowestMax, `${name}: an order took ${maxMs} ms, ${slowestMax} ms are allowed`);
   };
-  // One pause of the machine decides the p99 of a short measurement, and must not be blamed on the load.
+  // Compare the short measurements with the slower baseline, because a single hiccup of the machine can determine their
+  // p99.
   for (const [name, measured] of alone)
     judge(name, measured.orders, Math.max(first.orders.p99Ms, last.orders.p99Ms));
-  // For the long measurement, neither a lucky quiet measurement nor a disturbed one sets the limit.
+  // Compare the long measurement with the median of the three baselines, so that neither a lucky nor a disturbed one
+  // sets the limit.
   const [, medianMs = 0] = [first, between, last].map((quiet) => quiet.orders.p99Ms).sort((a, b) => a - b);
   findings.figure("quiet: median p99 of orders", `${medianMs} ms`);
   if (all !== undefined) judge("all at once", all.orders, medianMs);

@@ -1,6 +1,7 @@
 /**
- * The proof of a fair sale: a rehearsal with 100,000 buyers for 500 units, of whom a third leave, on two front-ends and with
- * a killed leader. It prints the rehearsal's report, and exits with 3 if a promise was broken.
+ * Proves that a sale is fair, by running `bazaar rehearse` with 100,000 simulated buyers for 500 units. A third of the
+ * buyers leave, there are two front-ends, and the leader is killed. It prints the rehearsal's report, and exits with 3
+ * if a promise was broken.
  */
 import { spawn } from "node:child_process";
 import { entry, exitOf } from "../../lab/harness/processes.ts";

@@ -1,5 +1,5 @@
 /**
- * Long proofs of the promises, on real processes:
+ * Runs a proof: a long test that checks one of Bazaar's guarantees on real processes.
  *
  *     npm run proof -- leader-kills [--seconds 120 --clients 8 --rate 2000 --kills 20]
  *     npm run proof -- one-key
@@ -13,8 +13,8 @@
  *     npm run proof -- engine-log [--seconds 120 --seed N --only etcd --only postgres]
  *     npm run proof -- orders-first [--items 10000 --orders 200000 --seconds 10 --only searches --only lists --data DIR]
  *
- * Each prints a report (`--json`) and exits with 0, or with 3 if a promise was broken or kept too slowly. Short forms
- * of them are in `npm run test:all` (test/processes/).
+ * Each prints a report, as JSON with `--json`. The exit code is 3 if a guarantee was violated or a time limit was
+ * missed, and otherwise 0. `npm run test:all` runs short versions of the proofs (test/processes/).
  */
 import { randomInt } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -60,11 +60,11 @@ const numberOr = (given: string | undefined, otherwise: number): number => Numbe
 const seconds = numberOr(values.seconds, 120);
 const everythingKills = 5;
 
-/** A proof with a market of its own. */
+/** One proof to run, on a market that is started just for it. */
 interface Run {
   readonly name: string;
   readonly market?: MarketOptions;
-  /** Starts the servers that keep the market's log. */
+  /** Starts the etcd or PostgreSQL servers that store the market's log, if it does not use the built-in log. */
   readonly engine?: () => Promise<EngineServers>;
   readonly prove: (market: Market, findings: Findings, engine?: EngineServers) => Promise<void>;
 }
@@ -119,7 +119,7 @@ function frontEnds(): readonly Run[] {
 }
 
 function pauses(): readonly Run[] {
-  // Few items, so that the same ones are read and ordered all the time.
+  // Use only a few items, so that the same ones are read and ordered all the time.
   const directReaders = { items: ["north-01", "east-01", "south-01"], readersPerReplica: 4, askEveryMs: 10 };
   const load = {
     writers: 8,
@@ -141,7 +141,8 @@ function deadParts(): readonly Run[] {
     "killed front-end",
     "market without catalogs",
   ] as const;
-  // The rest lets connections spread over the front-ends again. If all were at one, all would wait for it.
+  // Wait between faults until the clients' connections have spread over the front-ends again. If all were on one
+  // front-end, pausing it would stall every client.
   const restMs = 4_000;
   const each = Math.max(1, Math.round((seconds * 1_000) / (restMs + 1_000) / kinds.length));
   const faults = Object.fromEntries(kinds.map((kind) => [kind, each]));
@@ -151,7 +152,7 @@ function deadParts(): readonly Run[] {
 
 function catchUp(by: "log" | "copy"): Run {
   const orders = numberOr(values.orders, 100_000);
-  // Without kept log, only a copy of another replica's state can bring it back.
+  // To force a state copy, retain almost no log, so that the returning replica cannot catch up from it.
   const market = by === "copy" ? { logKeep: 0, logSegment: 0.0625 } : {};
   return {
     name: `catch-up, by ${by}`,
@@ -160,7 +161,10 @@ function catchUp(by: "log" | "copy"): Run {
   };
 }
 
-/** Runs the proof on a temporary market, or on the one in `--data`, which is created if necessary and kept. */
+/**
+ * Defines the orders-first proof. It uses a temporary market, or the one in `--data`, which is created if necessary and
+ * kept.
+ */
 function ordersFirst(): Run {
   const unknown = values.only?.find((name) => !loadKinds.some((kind) => kind === name));
   if (unknown !== undefined) {
@@ -261,7 +265,7 @@ for (const { name: title, market: options, engine, prove } of runs) {
     await servers?.close();
   }
   reports.push(findings.report);
-  // The proofs take long: show each result when it is ready.
+  // The proofs take a long time, so print each result as soon as it is ready.
   if (runs.length > 1) console.error(formatProof(findings.report));
 }
 process.stdout.write(

@@ -1,19 +1,19 @@
 /**
- * Sends orders and cancellations at a steady, modest rate, each over a free connection and exactly when it is due,
- * even if earlier ones have no answer yet. Latencies count from when a request was due, so that requests delayed by a
- * slow one count as slow.
+ * Sends orders and cancellations at a steady, modest rate. Each request goes over a free connection exactly when it is
+ * due, even if earlier ones are still unanswered. Latency counts from when a request was due, so that requests delayed
+ * by a slow one count as slow too.
  */
 import { Agent, request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 
 export interface Pace {
-  /** Requests a second. */
+  /** Requests per second. */
   readonly rate: number;
   /** One request in this many cancels an old order; all others place an order. */
   readonly cancelEvery: number;
-  /** The number of the next old order to cancel. */
+  /** Returns the number of the next existing order to cancel. */
   readonly nextOld: () => number;
-  /** The body of the next order. */
+  /** Returns the request body of the next order to place. */
   readonly nextOrder: () => unknown;
 }
 
@@ -27,18 +27,18 @@ export interface Times {
 export interface Measurement {
   readonly orders: Times;
   readonly cancellations: Times;
-  /** Failed requests by kind, status and reason. */
+  /** The number of failed requests, keyed by kind of request, HTTP status and error reason. */
   readonly refusals: ReadonlyMap<string, number>;
-  /** How late this client sent its requests. */
+  /** How long after their due time this client managed to send its requests. */
   readonly lateness: Times;
 }
 
 /**
- * Requests during this warm-up are sent, but their times do not count: code that is not compiled yet would decide the
- * 99th percentile of a short measurement.
+ * The duration of the warm-up, whose latencies are discarded. Otherwise, code that is not JIT-compiled yet would
+ * determine the p99 of a short measurement.
  */
 const warmUpMs = 2_000;
-/** This timeout is longer than a front-end takes to report an unknown outcome. */
+/** The request timeout. It is longer than a front-end waits before it answers 504 (outcome unknown). */
 const answerWithinMs = 15_000;
 
 interface Reply {
@@ -46,7 +46,7 @@ interface Reply {
   readonly body: string;
 }
 
-/** Status 0: the connection broke, or there was no answer. */
+/** Posts a JSON body. Resolves with status 0 if the connection broke or the request timed out. */
 function post(port: number, agent: Agent, path: string, body: unknown): Promise<Reply> {
   const text = JSON.stringify(body);
   const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(text) };
@@ -86,7 +86,10 @@ export function timesOf(ms: readonly number[]): Times {
   return { count: sorted.length, p50Ms: at(0.5), p99Ms: at(0.99), maxMs: at(1) };
 }
 
-/** Measures for this long, after a warm-up. Resolves when every request was answered or given up. */
+/**
+ * Sends requests at the given pace for `seconds`, after a warm-up, and measures their latency. Resolves when every
+ * request has been answered or has timed out.
+ */
 export async function measure(port: number, pace: Pace, seconds: number): Promise<Measurement> {
   const agent = new Agent({ keepAlive: true });
   const started = performance.now();

@@ -1,4 +1,7 @@
-/** Histories of the whole system in the simulator. A failure reports the command that replays it. */
+/**
+ * Defines tests that run the whole system in the simulator with random faults. A failure reports the command that
+ * replays it.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simulate } from "../../lab/sim/main.ts";
@@ -7,7 +10,7 @@ import { testSeed } from "../../scripts/test-seed.ts";
 export const isFullDepth = process.env.BAZAAR_TEST_DEPTH === "full";
 
 interface Histories {
-  /** The first seed, for the test seed 0. */
+  /** The first simulation seed. The test run's own seed is added to it. */
   readonly from: number;
   readonly seeds: number;
   readonly seconds: number;
@@ -16,7 +19,7 @@ interface Histories {
 
 export function testHistories({ from, seeds, seconds, hasEngine }: Histories): void {
   const log = hasEngine ? "an external engine" : "the embedded log";
-  test(`${seeds} histories of ${seconds} virtual seconds on ${log} keep every promise`, async () => {
+  test(`${seeds} simulated runs of ${seconds} virtual seconds with random faults on ${log} violate none of Bazaar's guarantees`, async () => {
     const options = {
       seed: undefined,
       from: from + testSeed,
@@ -26,12 +29,14 @@ export function testHistories({ from, seeds, seconds, hasEngine }: Histories): v
       faults: true,
       hasEngine,
       json: false,
-      // Each worker compiles the whole system, which costs more than a few histories.
+      // Use one worker for short runs: each worker compiles the whole system, which takes longer than a few
+      // simulations.
       ...(!isFullDepth && { workers: 1 }),
     };
     const { failures, missing, replayed, orders } = await simulate(options, () => {});
     const messages = failures.map(({ message, replay }) => `${replay}\n${message}`);
-    // The required coverage situations apply only to the embedded log.
+    // Require coverage of the rare situations only with the embedded Raft log, because they do not apply to an external
+    // one.
     assert.deepEqual([...messages, ...(hasEngine ? [] : missing)], []);
     assert.ok(orders > 0);
     assert.ok(replayed > 0, "some were run twice, and went the same way");

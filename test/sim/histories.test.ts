@@ -1,4 +1,7 @@
-/** At full depth there are enough histories to reach every situation. */
+/**
+ * Simulates the whole system on the embedded Raft log. At full depth, there are enough runs to reach every rare
+ * situation that coverage requires.
+ */
 import { isFullDepth, testHistories } from "./histories.test-support.ts";
 
 testHistories({

@@ -1,30 +1,33 @@
-/** The whole system in the simulator: the seeds that once found a bug, and a few others. */
+/** Runs the whole system in the simulator, with the seeds that once found a bug and with a few others. */
 import assert from "node:assert/strict";
 import { runTasks } from "../../lab/sim/runner.ts";
 import { byDepth, isQuick, longTest } from "../../src/lib/depth.test-support.ts";
 import { testHistories } from "./histories.test-support.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 
-/** The long histories take a minute together. */
+/** Seeds that simulate more than this many seconds run only at full depth, because together they take a minute. */
 const secondsMax = byDepth(30, 30, Number.POSITIVE_INFINITY);
 
-longTest("seeds that once violated a guarantee now pass", async () => {
-  const broken: string[] = [];
-  const tasks = keptSeeds
-    .filter(({ seconds }) => seconds <= secondsMax)
-    .map(({ seed, seconds: virtual }) => {
-      return { seed, ms: virtual * 1_000, faults: true, traced: false };
+longTest(
+  "the whole-system simulation passes with every seed that once exposed a violated guarantee",
+  async () => {
+    const broken: string[] = [];
+    const tasks = keptSeeds
+      .filter(({ seconds }) => seconds <= secondsMax)
+      .map(({ seed, seconds: virtual }) => {
+        return { seed, ms: virtual * 1_000, faults: true, traced: false };
+      });
+    await runTasks({
+      tasks,
+      workers: 1,
+      answered: (answer) => {
+        if (answer.kind === "broken") broken.push(`seed ${answer.seed}: ${answer.message}`);
+        return false;
+      },
     });
-  await runTasks({
-    tasks,
-    workers: 1,
-    answered: (answer) => {
-      if (answer.kind === "broken") broken.push(`seed ${answer.seed}: ${answer.message}`);
-      return false;
-    },
-  });
-  assert.deepEqual(broken, []);
-});
+    assert.deepEqual(broken, []);
+  },
+);
 
-// At the other depths, histories.test.ts runs these histories.
+// Only at the quick depth: at the other depths, histories.test.ts runs such simulations.
 if (isQuick) testHistories({ from: 2e6, hasEngine: false, seeds: 1, seconds: 10 });
