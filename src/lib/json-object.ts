@@ -1,4 +1,4 @@
-/** Parses a JSON object, whose fields the caller must validate. Returns `undefined` if the text is not a JSON object. */
+/** Parses a JSON object or array, whose fields the caller must validate. Returns `undefined` for any other text. */
 export function parseJsonObject(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
     const value = JSON.parse(text);

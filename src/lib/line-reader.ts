@@ -2,24 +2,24 @@
 import { StringDecoder } from "node:string_decoder";
 
 export class LineReader {
-  readonly #bytesMax: number;
+  readonly #charactersMax: number;
   readonly #line: (line: string) => void;
   readonly #decoder = new StringDecoder("utf8");
   #partial = "";
 
-  constructor(bytesMax: number, line: (line: string) => void) {
-    this.#bytesMax = bytesMax;
+  constructor(charactersMax: number, line: (line: string) => void) {
+    this.#charactersMax = charactersMax;
     this.#line = line;
   }
 
-  /** Consumes a chunk. Returns false if a line is longer than `bytesMax`. The caller must then close the stream. */
+  /** Consumes a chunk. Returns false if a line is longer than `charactersMax`. The caller must then close the stream. */
   push(chunk: Buffer): boolean {
     const parts = (this.#partial + this.#decoder.write(chunk)).split("\n");
     this.#partial = parts.pop() ?? "";
     for (const part of parts) {
-      if (part.length > this.#bytesMax) return false;
+      if (part.length > this.#charactersMax) return false;
       this.#line(part);
     }
-    return this.#partial.length <= this.#bytesMax;
+    return this.#partial.length <= this.#charactersMax;
   }
 }
