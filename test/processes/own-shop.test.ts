@@ -243,4 +243,22 @@ test("the programs for a sale do what their page says, and every unit and change
       });
     });
   }
+  // This case comes last, because it sells out an item that the others need.
+  await t.test("server.mjs refunds a payment whose units were sold after its hold had ended", async () => {
+    const stockOf = async (name: string): Promise<readonly [free: number, held: number]> => {
+      const result = await client.item(name);
+      assert.ok(result.kind === "found");
+      return [result.item.quantity, result.item.held ?? 0];
+    };
+    const [sencha] = await stockOf("Sencha");
+    const assam = await stockOf("Assam");
+    // The basket needs two units, and one remains.
+    const sellOut = `await client.releaseHold(id); await client.order({ name: "Sencha", quantity: ${sencha - 1} })`;
+    assert.deepEqual(await checkOut(sellOut, "", ""), {
+      said: "2430 cents returned\nthe basket is gone\n",
+      orders: [],
+    });
+    assert.equal((await stockOf("Sencha"))[0], 1);
+    assert.deepEqual(await stockOf("Assam"), assam, "the refused payment takes no part of the basket");
+  });
 });
