@@ -19,7 +19,7 @@ export function drop(transaction: Transaction, row: EntryRow): void {
   recordChange(transaction, listLeft, { entry: row });
 }
 
-/** Whether the item is retired or its sale has ended. Both can be undone, so its entries stay until their room is needed. */
+/** Whether the item is retired or past its `availableUntil`. Both can be undone, so its entries stay until their room is needed. */
 export function isEvictable(market: Market, id: ItemId): boolean {
   const { retired, availableUntil = Number.POSITIVE_INFINITY } = effectiveTerms(
     market.items,

@@ -1,7 +1,7 @@
 /** What the store and its threads send each other. */
 import type { FailureCode } from "../../../lib/failure.ts";
 
-/** The number of rows in the tables that features declare. `otherRows` may be too high. */
+/** The number of a state's items, and of the rows in its other declared tables. `otherRows` may be too high. */
 export interface StateSize {
   readonly items: number;
   readonly otherRows: number;
