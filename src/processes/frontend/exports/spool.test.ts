@@ -76,7 +76,7 @@ test("a spool file is unlinked, and is closed when it has been read, grows too l
   const long = await spool(Readable.from(["ä", "bcd"]), 4);
   assert.ok("status" in long);
   assert.deepEqual([long.status, openFiles()], [422, 0]);
-  assert.match(long.message, /more than 4 bytes.*since and until/);
+  assert.match(long.message, /limit of 4 bytes.*since and until/);
 
   async function* failing(): AsyncGenerator<string> {
     yield "a";
