@@ -47,7 +47,7 @@ for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"]) process.on(signal, () => p
 run(tsc, "-p", "tsconfig.dist.json", "--outDir", newDirectory);
 run(tsc, "-p", "tsconfig.client.json", "--noCheck", "--outDir", newDirectory);
 run("scripts/client-package.ts", newDirectory);
-for (const path of ["src/ui/manual/reference.html", "src/ui/manual/manual.css"])
+for (const path of ["src/ui/manual/reference.html", "src/ui/manual/search.html", "src/ui/manual/manual.css"])
   copyFileSync(join(root, path), join(newDirectory, path));
 run("scripts/pages.ts", newDirectory);
 run("scripts/bundle.ts", join(newDirectory, "bundles/market"));

@@ -29,7 +29,7 @@ const programs: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Files that the programs read from their own folder. */
-const documents = ["src/ui/manual/reference.html", "src/ui/manual/manual.css"];
+const documents = ["src/ui/manual/reference.html", "src/ui/manual/search.html", "src/ui/manual/manual.css"];
 
 /** Only this part of the command line keeps running. It never needs the other subcommands. */
 const supervisor = "src/cli/subcommands/up.ts";

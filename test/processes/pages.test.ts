@@ -1,4 +1,6 @@
-/** Every page that a market and its console serve or save, in a real browser: none may have an error. */
+/**
+ * Opens every page that a market or its console serves or saves in a real browser, and checks that none has an error.
+ */
 
 import assert from "node:assert/strict";
 import { after, type TestContext, test } from "node:test";
@@ -8,7 +10,7 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
-import { tokenOf } from "../../src/processes/supervisor/control/running-market.ts";
+import { operatorToken } from "../../src/processes/supervisor/control/running-market.ts";
 import {
   assertAccessible,
   launchChromium,
@@ -28,7 +30,7 @@ after(() => browser?.close());
 
 interface Opened {
   readonly page: Page;
-  /** Its errors so far. */
+  /** The errors that have occurred in the page so far. */
   readonly wrong: readonly string[];
   /** Resolves when no request of the page is under way, except for the console's endless stream. */
   settled(): Promise<void>;
@@ -46,7 +48,7 @@ async function open(t: TestContext, address: string): Promise<Opened> {
   page.on("requestfailed", (request) => pending.delete(request));
   const settled = async (): Promise<void> => {
     await eventually("the page's requests to end", async () => {
-      // A screen starts its requests after it has been drawn.
+      // Wait for two animation frames first, because a screen starts its requests only after it has been rendered.
       await page.evaluate("new Promise((then) => requestAnimationFrame(() => requestAnimationFrame(then)))");
       return pending.size === 0;
     });
@@ -56,7 +58,7 @@ async function open(t: TestContext, address: string): Promise<Opened> {
   return { page, wrong, settled };
 }
 
-test("every screen of the console shows a market without an error, and so does a saved recording", {
+test("every screen of the console, and a saved recording, opens without a browser error", {
   skip,
 }, async (t) => {
   await market().untilHealthy();
@@ -104,14 +106,15 @@ test("every screen of the console shows a market without an error, and so does a
   assert.deepEqual(saved.wrong, []);
 });
 
-test("every page that the start page leads to opens without an error, and fits a phone", {
+test("every page linked from the start page opens without an error, and fits the width of a phone", {
   skip,
 }, async (t) => {
   const { url } = market();
   const { page, wrong } = await open(t, url);
   await page.setViewportSize({ width: 360, height: 700 });
   const seen = new Set(["/", "/api"]);
-  // All pages of the manual have one frame and style, and html-pages.test.ts renders each of them.
+  // A normal run opens only three pages of the manual: all share one layout, and html-pages.test.ts renders each of
+  // them.
   const isSkipped = (path: string): boolean =>
     !isFullDepth && path.endsWith(".md") && !/\/(README|measurements|api)\.md$/.test(path);
   for (const path of seen) {
@@ -129,7 +132,7 @@ test("every page that the start page leads to opens without an error, and fits a
     assert.ok(seen.has(path), path);
 });
 
-test("the start page, the manual and the reference are accessible, also dark on a phone", {
+test("the start page, the manual and its search, and the API reference pass accessibility checks, also in dark mode on a phone", {
   skip,
 }, async (t) => {
   const { url } = market();
@@ -137,7 +140,7 @@ test("the start page, the manual and the reference are accessible, also dark on 
   const check = async (path: string): Promise<void> => {
     await page.goto(url + path);
     await page.locator("h2").first().waitFor();
-    // One function draws all requests of the reference, and axe takes long for each.
+    // A normal run keeps only every eighth operation of the API reference: all have the same markup, and axe is slow.
     if (!isFullDepth)
       await page.evaluate("document.querySelectorAll('.request').forEach((one, i) => i % 8 && one.remove())");
     await assertAccessible(page, path);
@@ -150,10 +153,22 @@ test("the start page, the manual and the reference are accessible, also dark on 
   await page.getByText("Contents", { exact: true }).click();
   await page.getByRole("navigation").getByRole("link", { name: "HTTP API" }).click();
   await page.getByRole("heading", { level: 1, name: "HTTP API" }).waitFor();
+
+  const box = page.getByRole("searchbox", { name: "Search the manual" });
+  const markup = `<img src=x onerror=alert(1)>${"w".repeat(60)}`;
+  await box.fill(markup);
+  await box.press("Enter");
+  await page.getByRole("status").getByText(markup).waitFor();
+  assert.ok(await page.evaluate("document.documentElement.scrollWidth <= 360"), "the results are too wide");
+  await box.fill("disk ful");
+  await assertAccessible(page, "the results of a search");
+  await page.keyboard.press("Enter");
+  await page.keyboard.press("Enter");
+  await page.locator("h2:target", { hasText: "A disk is full" }).waitFor();
   assert.deepEqual(wrong, []);
 });
 
-/** Opens the API's reference, which must have a section and a link for each operation of the description. */
+/** Opens the API reference page, and asserts that it has a section and a link for each operation in openapi.json. */
 async function openReference(t: TestContext, base: string): Promise<Opened> {
   const { paths } = JSON.parse((await call(`${base}/openapi.json`)).body) as {
     paths: Record<string, object>;
@@ -173,12 +188,15 @@ async function openReference(t: TestContext, base: string): Promise<Opened> {
   return opened;
 }
 
-/** `getByRole` would compute the role of every element of this long page, at each step. */
+/**
+ * Finds an operation's form in the API reference. It uses XPath, because `getByRole` is very slow on this long page.
+ */
 const formOf = (page: Page, name: string): Locator => page.locator(`//h3[.="${name}"]/following::form[1]`);
 
-/** Sends a form of the reference, and returns the reply that it shows, which must have status 200. */
+/** Submits a form of the API reference, asserts status 200, and returns the reply that the page shows. */
 async function send(form: Locator): Promise<string> {
-  // A real click scrolls and draws the long page. proxies.test.ts makes one.
+  // Dispatch the event directly, because a real click scrolls and repaints the long page. proxies.test.ts tests a real
+  // click.
   await form.getByRole("button", { name: "Send" }).dispatchEvent("click");
   const shown = (await form.locator("[aria-live]").filter({ hasText: /\w/ }).textContent()) ?? "";
   assert.match(shown, /^200 /);
@@ -187,7 +205,7 @@ async function send(form: Locator): Promise<string> {
 
 test("the API's reference lists every operation, and each of its examples succeeds", { skip }, async (t) => {
   const { page, wrong } = await openReference(t, market().url);
-  // The example's receiver is not on this machine.
+  // The example's webhook URL is an external one. Replace it, so that the test sends nothing to another machine.
   await formOf(page, "POST /webhooks")
     .getByLabel("Body")
     .fill(JSON.stringify({ url: `${market().url}/livez` }));
@@ -195,8 +213,9 @@ test("the API's reference lists every operation, and each of its examples succee
   for (const name of names.filter((each) => / \/(access|keys|caller)/.test(each)))
     await formOf(page, name)
       .getByLabel("Authorization")
-      .fill(present(tokenOf(market().data), "a token"));
-  // The examples of sales and waiting lists name an item of their own, so that trying them closes no real one.
+      .fill(present(operatorToken(market().data), "a token"));
+  // The examples for sales and waiting lists use a made-up item, so that trying them cannot block a real one. Create
+  // it.
   dataOf(
     await call(`${market().url}/stocks`, {
       method: "POST",
@@ -225,7 +244,8 @@ test("the API's reference lists every operation, and each of its examples succee
     if (name.includes("/sales/")) await form.getByLabel("name", { exact: true }).fill("drop");
     const [, collection] = /^\w+ (\S+)\/\{id\}/.exec(name) ?? [];
     if (collection !== undefined) {
-      // A customer can join a waiting list only once.
+      // Create a resource to get its id. For the waiting list, reuse the existing entry, because a customer can join
+      // only once.
       const made = await send(
         formOf(page, `${collection === "/waiting-list" ? "GET" : "POST"} ${collection}`),
       );
@@ -239,7 +259,9 @@ test("the API's reference lists every operation, and each of its examples succee
   assert.deepEqual(wrong, []);
 });
 
-test("the reference of a market with a dialect sends its examples to the API", { skip }, async (t) => {
+test("on a market with a dialect, the API reference's forms still reach Bazaar's native API", {
+  skip,
+}, async (t) => {
   const { url } = await worldFor(t, { dialect: "flask" });
   for (const base of [url, `${url}/api`]) {
     const { page, wrong } = await openReference(t, base);

@@ -8,6 +8,8 @@ export const contentsPath = "docs/README.md";
 export interface Entry {
   readonly path: string;
   readonly title: string;
+  /** What the page is for. */
+  readonly topics?: string | undefined;
 }
 
 export interface Section {
@@ -24,10 +26,14 @@ export function parseContents(markdown: string): readonly Section[] {
   for (const token of lexer(markdown) as MarkedToken[]) {
     if (token.type === "heading" && token.depth === 2) sections.push({ title: token.text, entries: [] });
     if (token.type !== "table") continue;
-    for (const [cell] of token.rows) {
+    for (const [cell, about] of token.rows) {
       const link = cell?.tokens[0] as MarkedToken | undefined;
       if (link?.type === "link")
-        sections.at(-1)?.entries.push({ path: linkedPath(contentsPath, link.href), title: link.text });
+        sections.at(-1)?.entries.push({
+          path: linkedPath(contentsPath, link.href),
+          title: link.text,
+          topics: about?.text,
+        });
     }
   }
   return sections;

@@ -1,14 +1,17 @@
-/** What all pages for browsers share: the style, the bar at the top, and the layout. */
+/** What all pages for browsers share: the style, the bar at the top with the search box, and the layout. */
 import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { escapeHtml } from "../../lib/escape-html.ts";
 
 const style = readFileSync(new URL("./manual.css", import.meta.url), "utf8");
 
+/** The source in a `Content-Security-Policy` that allows the inline style or script with this text. */
+export const hashSource = (text: string): string => `'sha256-${hash("sha256", text, "base64")}'`;
+
 /**
  * The pages' `Content-Security-Policy`. No scripts and no loaded resources: a second defence besides escaping.
  */
-export const pagePolicy = `default-src 'none'; style-src 'sha256-${hash("sha256", style, "base64")}'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`;
+export const pagePolicy = `default-src 'none'; style-src ${hashSource(style)}; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`;
 
 export function link(target: string, text: string, isCurrent = false): string {
   return `<a href="${escapeHtml(target)}"${isCurrent ? ' aria-current="page"' : ""}>${escapeHtml(text)}</a>`;
@@ -41,6 +44,7 @@ export function frame({ title, root, area, body }: Framed): string {
 <a class="skip" href="#_main">Skip to the text</a>
 <a class="brand" href="${root || "./"}">Bazaar</a>
 <nav aria-label="Areas">${tabs.join("")}</nav>
+<form role="search" action="${root}search.html"><input type="search" name="q" maxlength="100" aria-label="Search the manual" placeholder="Search the manual" autocapitalize="off" spellcheck="false"></form>
 </header>
 <div class="layout">
 ${body}

@@ -78,6 +78,18 @@ test("pages load nothing and run nothing", async () => {
   }
 });
 
+test("every kind of page has a search box, which leads to one page for all queries", async () => {
+  const reply = await open("/search.html");
+  assert.match(reply.headers.get("content-security-policy") ?? "", /; script-src( 'sha256-\S+')+$/);
+  const results = await reply.text();
+  for (const path of ["/", "/api/", "/docs/design/caches.md", "/api/-/openapi.html", "/search.html"]) {
+    const page = await open(path);
+    const [, action] = /<form role="search" action="([^"]+)"/.exec(await page.text()) ?? [];
+    const found = await open(new URL(`${action}?q=<b>${path}`, page.url).href);
+    assert.ok((await found.text()) === results, path);
+  }
+});
+
 test("names are shown as text, never as markup", async () => {
   const name = `<script>alert("1")</script>&'`;
   const shown = { resource: "stocks", engine: "embedded", leader: null, term: 1, processes: [] };
@@ -94,7 +106,7 @@ test("the page is shown even if the supervisor does not answer", async () => {
 });
 
 test("clients other than browsers get 404 for HTML pages, and every client gets 404 for unknown pages", async () => {
-  for (const path of ["/", "/api", "/README.md", "/docs/client.md"]) {
+  for (const path of ["/", "/api", "/README.md", "/docs/client.md", "/search.html"]) {
     const reply = await fetch(world.url + path, { headers: { accept: "*/*" } });
     assert.equal(reply.status, 404, path);
     assert.match(await reply.text(), /"reason":"not-found"/);
@@ -128,7 +140,7 @@ test("the manual is rendered once for all requests, and again only after a failu
   let renderings = 0;
   const pages = createHtmlPages(async () => {
     if (++renderings === 1) throw new Error("the files are being replaced");
-    return { sections: [], pages: new Map([["README.md", new Uint8Array(1)]]) };
+    return { sections: [], pages: new Map([["README.md", { html: new Uint8Array(1), policy: "" }]]) };
   });
   const ask = (path: string) => pages.pageAt(path, { supervisor: undefined, resource: "stocks" });
   await assert.rejects(ask("/README.md"), /replaced/);
@@ -153,8 +165,9 @@ test("strangers see the manual of a shop but not its processes, and nothing of a
   const start = await (await open(shop.url)).text();
   assert.match(start, /A market runs here.*href="office\/"/s);
   assert.doesNotMatch(start, /Processes|“stocks”/);
-  assert.equal((await open(`${shop.url}/docs/client.md`)).status, 200);
-  for (const path of ["/", "/docs/client.md"])
+  for (const path of ["/docs/client.md", "/search.html?q=key"])
+    assert.equal((await open(shop.url + path)).status, 200, path);
+  for (const path of ["/", "/docs/client.md", "/search.html?q=key"])
     assert.equal((await open(hidden.url + path)).status, 401, path);
 });
 

@@ -75,8 +75,7 @@ export function createHtmlPages(render = renderInThread): HtmlPages {
       }
       const target = movedPages.get(path);
       if (target !== undefined) return movedPage(target);
-      const html = /\.\w+$/.test(path) ? (await manual()).pages.get(path.slice(1)) : undefined;
-      return html && { html, policy: pagePolicy };
+      return /\.\w+$/.test(path) ? (await manual()).pages.get(path.slice(1)) : undefined;
     },
     referencePage,
   };

@@ -7,5 +7,5 @@ import { renderManual } from "./render-manual.ts";
 
 lowerThreadPriority();
 const manual = renderManual(programFolder);
-const buffers = Array.from(manual.pages.values(), ({ buffer }) => buffer);
+const buffers = Array.from(manual.pages.values(), ({ html }) => html.buffer);
 present(parentPort, "the thread that started this one").postMessage(manual, buffers);

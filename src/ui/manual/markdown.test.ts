@@ -16,6 +16,13 @@ test("headings get GitHub's anchors, also if they have code or are repeated", ()
   );
 });
 
+test("each heading has the plain text below it", () => {
+  const { texts } = render(
+    "x\n# A\n*One* `<b>`'s\n&\n## B\n## C\n| a | b |\n|-|-|\n| c | d |\n```\n<h2 x></h2>\n```",
+  );
+  assert.deepEqual(texts, ["One <b>'s &", "", "a b c d <h2 x></h2>"]);
+});
+
 test("links are rendered only to manual pages and the web, and only installed pictures are shown", () => {
   for (const [markdown, html] of Object.entries({
     "[a](stock.md#limits)": '<a href="stock.md#limits">a</a>',

@@ -12,6 +12,8 @@ export interface Heading {
 export interface Article {
   readonly html: string;
   readonly headings: readonly Heading[];
+  /** For each heading, the text up to the next one, without markup and on one line. */
+  readonly texts: readonly string[];
 }
 
 /** Resolves the relative links and pictures of a page. */
@@ -56,6 +58,17 @@ function renderTable({ header, rows }: Tokens.Table, parser: Parser): string {
 <tbody>${body.join("")}</tbody></table></div>\n`;
 }
 
+const characters: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', "#39": "'" };
+
+function plainText(html: string): string {
+  return html
+    .replace(/<\/t[dh]>/g, " ")
+    .replace(/<[^>]*>/g, "")
+    .replace(/&(#?\w+);/g, (entity, name: string) => characters[name] ?? entity)
+    .replace(/\s+/g, " ")
+    .trim();
+}
+
 export function renderMarkdown(markdown: string, { isPage, picture }: Surroundings): Article {
   const headings: Heading[] = [];
   const uses = new Map<string, number>();
@@ -89,5 +102,7 @@ export function renderMarkdown(markdown: string, { isPage, picture }: Surroundin
       return renderTable(token, this.parser);
     },
   };
-  return { html: new Marked({ renderer }).parse(markdown, { async: false }), headings };
+  const html = new Marked({ renderer }).parse(markdown, { async: false });
+  const [, ...texts] = html.split(/<h\d .*?<\/h\d>/s).map(plainText);
+  return { html, headings, texts };
 }

@@ -5,13 +5,15 @@
 import { existsSync, readFileSync } from "node:fs";
 import { escapeHtml } from "../../lib/escape-html.ts";
 import { contentsPath, type Entry, linkedPath, parseContents, type Section } from "./contents.ts";
-import { frame, link } from "./frame.ts";
+import { frame, link, pagePolicy } from "./frame.ts";
 import { type Heading, renderMarkdown } from "./markdown.ts";
+import type { Passage } from "./search.ts";
+import { searchPage } from "./search-page.ts";
 
 export interface Manual {
   readonly sections: readonly Section[];
-  /** Whole pages in UTF-8, by their paths. */
-  readonly pages: ReadonlyMap<string, Uint8Array<ArrayBuffer>>;
+  /** Whole pages in UTF-8, each with its `Content-Security-Policy`, by their paths. */
+  readonly pages: ReadonlyMap<string, { readonly html: Uint8Array<ArrayBuffer>; readonly policy: string }>;
 }
 
 const pictureTypes: Readonly<Record<string, string>> = { png: "image/png", svg: "image/svg+xml" };
@@ -72,17 +74,30 @@ export function renderManual(folder: URL): Manual {
     return { title, entries: entries.filter(isInstalled) };
   });
   const all = [contents, ...sections.flatMap(({ entries }) => entries)];
+  const passages: Passage[] = [];
   const render = (entry: Entry): string => {
-    const { path, title } = entry;
+    const { path, title, topics = "" } = entry;
     const root = "../".repeat(path.split("/").length - 1);
-    const { html, headings } = renderMarkdown(readMarkdown(folder, entry), {
+    const { html, headings, texts } = renderMarkdown(readMarkdown(folder, entry), {
       isPage: (target) => all.some((other) => other.path === linkedPath(path, target)),
       picture: (target) => readPicture(folder, linkedPath(path, target)),
     });
+    for (const [i, { anchor, text: heading }] of headings.entries())
+      passages.push({
+        id: `${path}#${anchor}`,
+        page: title,
+        topics: i === 0 ? topics : "",
+        heading,
+        text: texts[i] ?? "",
+      });
     const main = `<main id="_main" class="card">\n${html}${neighbours(sections, path, root)}</main>`;
     const body = `${navigation(sections, path, root, headings)}\n${main}`;
     return frame({ title: `${title} · Bazaar`, root, area: "Manual", body });
   };
   const encoder = new TextEncoder();
-  return { sections, pages: new Map(all.map((entry) => [entry.path, encoder.encode(render(entry))])) };
+  const pages = new Map(
+    all.map((entry) => [entry.path, { html: encoder.encode(render(entry)), policy: pagePolicy }]),
+  );
+  const { html, policy } = searchPage(passages);
+  return { sections, pages: pages.set("search.html", { html: encoder.encode(html), policy }) };
 }

@@ -1,0 +1,26 @@
+/**
+ * The page of search results. It is the same for every query, and contains the manual's text and the library. The
+ * browser searches, so a query costs the market no more than any other page.
+ */
+import { readFileSync } from "node:fs";
+import { frame, hashSource, pagePolicy } from "./frame.ts";
+import { createSearch, type Passage } from "./search.ts";
+
+/** Returns the page with its `Content-Security-Policy`, which allows only the page's own scripts. */
+export function searchPage(passages: readonly Passage[]): { html: string; policy: string } {
+  const read = (path: string, base: string): string => readFileSync(new URL(path, base), "utf8");
+  const library = import.meta.resolve("minisearch");
+  // The text may contain `</script>`.
+  const json = JSON.stringify(passages).replaceAll("<", "\\u003c");
+  const body = `${read("./search.html", import.meta.url)}
+<!-- This page includes minisearch. ${read("../../LICENSE.txt", library)}-->
+<script>${read("../umd/index.js", library).replace(/^\/\/# sourceMappingURL=.*/m, "")}</script>
+<script>const search = (${createSearch})(MiniSearch, ${json});</script>`;
+  const scripts = Array.from(body.matchAll(/<script.*?>(.*?)<\/script>/gs), ([, code = ""]) =>
+    hashSource(code),
+  );
+  return {
+    html: frame({ title: "Search · Bazaar", root: "", body }),
+    policy: `${pagePolicy}; script-src ${scripts.join(" ")}`,
+  };
+}

@@ -1,0 +1,69 @@
+/** Runs the scripts of the search page, on the real manual and on small ones. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { runInNewContext } from "node:vm";
+import { programFolder } from "../../lib/module-url.ts";
+import { renderManual } from "./render-manual.ts";
+import type { Hit } from "./search.ts";
+import { searchPage } from "./search-page.ts";
+
+function searchOf(html: string): (query: string) => Hit[] {
+  const scripts = Array.from(html.matchAll(/<script>(.*?)<\/script>/gs), ([, code]) => code);
+  const search = runInNewContext(`${scripts.join("\n")}\nsearch`) as (query: string) => Hit[];
+  return (query) => structuredClone(search(query));
+}
+
+const { pages } = renderManual(programFolder);
+const htmlAt = (path: string): string => new TextDecoder().decode(pages.get(path)?.html);
+const search = searchOf(htmlAt("search.html"));
+
+test("an everyday query finds its guide first, and links to a heading", () => {
+  for (const [query, expected] of Object.entries({
+    refund: "docs/amounts.md",
+    backup: "docs/backups.md",
+    upgrade: "docs/upgrade.md",
+    WSL: "docs/install.md",
+    "disk full": "docs/troubleshooting.md",
+    "API key": "docs/access.md",
+    webho: "docs/webhooks.md",
+  })) {
+    const [path = "", anchor] = search(query)[0]?.id.split("#") ?? [];
+    assert.equal(path, expected, query);
+    assert.ok(htmlAt(path).includes(` id="${anchor}">`), query);
+  }
+});
+
+test("an identifier finds only sections that contain it, among them its reference", () => {
+  for (const [query, expected] of Object.entries({
+    "--ignore-archived": "docs/reference/commands.md#up",
+    "--ignore-arch": "docs/reference/commands.md#up",
+    "hold-changed": "docs/reference/errors.md#",
+    bazaar_lease_held: "docs/reference/metrics.md#",
+    "Idempotency-Key": "docs/api.md#repeating-requests-safely",
+  })) {
+    const hits = search(query);
+    assert.ok(
+      hits.some(({ id }) => id.startsWith(expected)),
+      query,
+    );
+    for (const { id, excerpt } of hits)
+      assert.ok(new RegExp(query, "i").test(excerpt.join("")), `${query} in ${id}`);
+  }
+});
+
+test("a part of an identifier finds it, and so do words of which only some occur", () => {
+  assert.ok(search("lease_held").some(({ id }) => id === "docs/reference/metrics.md#front-ends"));
+  assert.deepEqual(search("WSL qqq"), search("WSL"));
+});
+
+test("queries and results are bounded, and punctuation finds nothing", () => {
+  assert.equal(search("order").length, 30);
+  for (const query of ["", "qqq", "(.*[\\", "--", `${"q".repeat(100_000)} order`])
+    assert.deepEqual(search(query), []);
+});
+
+test("markup in the manual's text cannot end the page's script", () => {
+  const text = "Write <!-- </script><script> for refunds.";
+  const small = searchOf(searchPage([{ id: "a.md#b", page: "A", topics: "", heading: "B", text }]).html);
+  assert.deepEqual(small("REFUND")[0]?.excerpt, ["Write <!-- </script><script> for ", "refunds", "."]);
+});
