@@ -1,6 +1,6 @@
 /**
- * A shopkeeper's day in the back office, in a real browser, over TLS. One market and one page serve all steps, which
- * build on each other.
+ * Tests a shopkeeper's daily tasks in the back office, in a real browser over TLS. All subtests share one market and
+ * one page, and depend on running in order.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -19,7 +19,7 @@ runner,,,42,R-42,shopify,4,139.00,
 evil,${evil},Title,Default Title,E-1,shopify,9,0.35,active
 `;
 
-test("a shopkeeper's daily tasks in the back office", {
+test("a shopkeeper can do the daily tasks in the back office, in a browser over TLS", {
   skip: withoutChromium || skipWithoutOpenssl,
 }, async (t) => {
   const { cert, key } = makeCertificate(t);
@@ -78,14 +78,17 @@ test("a shopkeeper's daily tasks in the back office", {
       .getByLabel("File of items")
       .setInputFiles({ name: "items.csv", mimeType: "text/csv", buffer: Buffer.from(text) });
 
-  await t.test("signing in leads to the bookmarked screen", async () => {
-    await page.goto(`${market.url}/office#/import`);
-    await signIn(`${admin}x`);
-    await page.getByRole("alert").getByText("does not accept this key").waitFor();
-    await looksRight("sign in");
-    await signIn(admin);
-    await page.getByRole("heading", { name: "Import" }).waitFor();
-  });
+  await t.test(
+    "the back office rejects a wrong API key, and opens the bookmarked screen after a valid sign-in",
+    async () => {
+      await page.goto(`${market.url}/office#/import`);
+      await signIn(`${admin}x`);
+      await page.getByRole("alert").getByText("does not accept this key").waitFor();
+      await looksRight("sign in");
+      await signIn(admin);
+      await page.getByRole("heading", { name: "Import" }).waitFor();
+    },
+  );
 
   await t.test(
     "the shopkeeper can import a Shopify file, and a file whose columns must be assigned",
@@ -98,7 +101,7 @@ test("a shopkeeper's daily tasks in the back office", {
       await told("3 items added");
       await show("Import");
       await importFile("Dings;Teuer;Viele\nWax;6,90;12\n");
-      await page.getByRole("alert").getByText("Choose above which column has what").waitFor();
+      await page.getByRole("alert").getByText("choose the column for each field").waitFor();
       for (const [column, heading] of Object.entries({ Name: "Dings", Price: "Teuer", Units: "Viele" }))
         await page.getByRole("combobox", { name: column, exact: true }).selectOption(heading);
       await row(/Wax.*€6\.90 12/).waitFor();
@@ -187,7 +190,7 @@ test("a shopkeeper's daily tasks in the back office", {
     await click("Return units");
     await dialog.getByLabel(/^Runner/).fill("1");
     await dialog.getByLabel("Note").fill("too small");
-    // The first answer is lost.
+    // Drop the reply to the first request, to check that the retry does not record the return twice.
     await page.route("**/return", (route) => route.fetch().then(() => route.abort()), { times: 1 });
     await click("Return them", dialog);
     await dialog.getByText("It is not known whether this was done").waitFor();
@@ -215,7 +218,7 @@ test("a shopkeeper's daily tasks in the back office", {
     assert.deepEqual([status, customer], ["cancelled", undefined]);
   });
 
-  await t.test("the shopkeeper can release a hoarder's holds", async () => {
+  await t.test("the shopkeeper can release all holds of one customer at once", async () => {
     for (const customer of ["dora", "hoarder", "hoarder", "hoarder"])
       await api("POST", "holds", { name: "Wax", quantity: 2, customer });
     await show("Holds");
@@ -230,18 +233,21 @@ test("a shopkeeper's daily tasks in the back office", {
     );
   });
 
-  await t.test("today's revenue is the sum of the export", async () => {
-    await show("Overview");
-    const revenue = await page.getByRole("region", { name: "Revenue" }).locator(".amount").textContent();
-    const [download] = await Promise.all([page.waitForEvent("download"), click("Export these orders")]);
-    const [names = [], ...rows] = readFileSync(await download.path(), "utf8")
-      .trim()
-      .split("\r\n")
-      .map((line) => line.split(","));
-    const amounts = rows.map((cells) => Number(cells[names.indexOf("revenue")]));
-    assert.deepEqual([revenue, `€${amounts.reduce((a, b) => a + b).toFixed(2)}`], ["€269.05", "€269.05"]);
-    await looksRight("overview");
-  });
+  await t.test(
+    "today's revenue on the overview screen equals the sum of the revenue column in the CSV export",
+    async () => {
+      await show("Overview");
+      const revenue = await page.getByRole("region", { name: "Revenue" }).locator(".amount").textContent();
+      const [download] = await Promise.all([page.waitForEvent("download"), click("Export these orders")]);
+      const [names = [], ...rows] = readFileSync(await download.path(), "utf8")
+        .trim()
+        .split("\r\n")
+        .map((line) => line.split(","));
+      const amounts = rows.map((cells) => Number(cells[names.indexOf("revenue")]));
+      assert.deepEqual([revenue, `€${amounts.reduce((a, b) => a + b).toFixed(2)}`], ["€269.05", "€269.05"]);
+      await looksRight("overview");
+    },
+  );
 
   await t.test(
     "a variant with many stock movements shows the newest, and its options can be edited",
@@ -276,28 +282,31 @@ test("a shopkeeper's daily tasks in the back office", {
     assert.deepEqual(await statuses(), [401, 200]);
   });
 
-  await t.test("a webhook shows its last error, and a waiting customer can be removed", async () => {
-    await show("Webhooks");
-    await click("Add a webhook");
-    // The webhook points at the market's own port, so deliveries fail on the untrusted certificate.
-    await dialog.getByLabel("Address").fill(`${market.url}/nothing`);
-    await click("Add it", dialog);
-    await page
-      .getByRole("region", { name: "New secret" })
-      .getByText(/^whsec_/)
-      .waitFor();
-    await api("POST", "shoes", { name: "Rare", priceMinor: 1, quantity: 0 });
-    await api("POST", "waiting-list", { name: "Rare", customer: evil });
-    await row(/Last error: .* failing/).waitFor();
-    await looksRight("webhooks");
-    await show("Overview");
-    await page.getByRole("alert").getByText("Changes are not reaching").waitFor();
-    await show("Waiting lists");
-    await click("Remove");
-    await looksRight("waiting lists");
-    await click("Remove", dialog);
-    await main.getByText("Nobody waits.").waitFor();
-  });
+  await t.test(
+    "the back office shows a failing webhook's last error, and lets staff remove a customer from a waiting list",
+    async () => {
+      await show("Webhooks");
+      await click("Add a webhook");
+      // The webhook points at the market's own port, so deliveries fail on the untrusted certificate.
+      await dialog.getByLabel("Address").fill(`${market.url}/nothing`);
+      await click("Add it", dialog);
+      await page
+        .getByRole("region", { name: "New secret" })
+        .getByText(/^whsec_/)
+        .waitFor();
+      await api("POST", "shoes", { name: "Rare", priceMinor: 1, quantity: 0 });
+      await api("POST", "waiting-list", { name: "Rare", customer: evil });
+      await row(/Last error: .* failing/).waitFor();
+      await looksRight("webhooks");
+      await show("Overview");
+      await page.getByRole("alert").getByText("Changes are not reaching").waitFor();
+      await show("Waiting lists");
+      await click("Remove");
+      await looksRight("waiting lists");
+      await click("Remove", dialog);
+      await main.getByText("Nobody waits.").waitFor();
+    },
+  );
 
   await t.test(
     "the shopkeeper can postpone a presale, rename and hide its product, and hide sales figures",
@@ -333,7 +342,7 @@ test("a shopkeeper's daily tasks in the back office", {
       assert.match(await dialog.getByLabel("Opens at").inputValue(), /-01-05T12:00/);
       await dialog.getByLabel("Opens at").fill(`${year - 2}-01-06T12:00`);
       await click("Save", dialog);
-      await dialog.getByText("This time has passed").waitFor();
+      await dialog.getByText("The opening time is in the past").waitFor();
       await api("POST", "sales/boots/admissions", { customer: "ann" });
       await dialog.getByLabel("Opens at").fill(`${year}-01-06T12:00`);
       await click("Save", dialog);
@@ -365,7 +374,7 @@ test("a shopkeeper's daily tasks in the back office", {
     },
   );
 
-  await t.test("the preview of a second import shows that it renames a product", async () => {
+  await t.test("the import preview shows that a changed Shopify file would rename a product", async () => {
     await show("Import");
     await importFile(shopify.replace("Runner", "Racer"));
     await row(/^Runner.*42 product: Racer/).waitFor();
@@ -408,7 +417,7 @@ test("a shopkeeper's daily tasks in the back office", {
   );
 
   await t.test(
-    "the shopkeeper can create an order, ship it, find it, refund a part, and exchange a size",
+    "the shopkeeper can create an order by hand, ship it, search for it, refund part of it, and exchange an item",
     async () => {
       for (const name of ["Hoodie M", "Hoodie L"])
         await api("POST", "shoes", {
@@ -511,31 +520,34 @@ test("a shopkeeper's daily tasks in the back office", {
     },
   );
 
-  await t.test("the overview shows the included tax, minus the tax on refunded shipping", async () => {
-    const vat = { kind: "tax", label: "VAT 19%", included: true };
-    const adjustments = [
-      { kind: "shipping", amountMinor: 595 },
-      { ...vat, amountMinor: 399 },
-      { ...vat, amountMinor: 95, of: "shipping" },
-    ];
-    await api("POST", "orders", { name: "Hoodie M", quantity: 1, adjustments, customer: "taxed" });
-    await show("Orders");
-    await row(/taxed/).getByRole("link").first().click();
-    await click("Refund");
-    await dialog.getByLabel("Refund amount").fill("5.95");
-    await dialog.getByLabel("Applies to").selectOption("the shipping");
-    await click("Refund", dialog);
-    await row(/Shipping €5\.95; VAT 19%, included €0\.95/).waitFor();
-    await show("Overview");
-    await main.getByRole("link", { name: "Last month" }).click();
-    await main.getByText("No tax was collected").waitFor();
-    await main.getByRole("link", { name: "7 days" }).click();
-    await row(/^VAT 19%, included €4\.94 €0\.95 €3\.99/).waitFor();
-    await looksRight("taxes");
-  });
+  await t.test(
+    "the overview's tax table subtracts the tax on refunded shipping from the tax collected",
+    async () => {
+      const vat = { kind: "tax", label: "VAT 19%", included: true };
+      const adjustments = [
+        { kind: "shipping", amountMinor: 595 },
+        { ...vat, amountMinor: 399 },
+        { ...vat, amountMinor: 95, of: "shipping" },
+      ];
+      await api("POST", "orders", { name: "Hoodie M", quantity: 1, adjustments, customer: "taxed" });
+      await show("Orders");
+      await row(/taxed/).getByRole("link").first().click();
+      await click("Refund");
+      await dialog.getByLabel("Refund amount").fill("5.95");
+      await dialog.getByLabel("Applies to").selectOption("the shipping");
+      await click("Refund", dialog);
+      await row(/Shipping €5\.95; VAT 19%, included €0\.95/).waitFor();
+      await show("Overview");
+      await main.getByRole("link", { name: "Last month" }).click();
+      await main.getByText("No tax was collected").waitFor();
+      await main.getByRole("link", { name: "7 days" }).click();
+      await row(/^VAT 19%, included €4\.94 €0\.95 €3\.99/).waitFor();
+      await looksRight("taxes");
+    },
+  );
 
   await t.test(
-    "enabling shipping lists the orders placed without it, and a packer ships later orders from a spreadsheet",
+    "an item's page lists orders placed before it required shipping, and a packer ships later orders by importing tracking numbers",
     async () => {
       await api("POST", "shoes", { name: "LP", priceMinor: 2000, quantity: 9 });
       await api("POST", "shoes", { name: "Box", priceMinor: 3000, uses: [{ name: "LP", units: 1 }] });
@@ -578,51 +590,54 @@ test("a shopkeeper's daily tasks in the back office", {
     },
   );
 
-  await t.test("a read-only key sees no editing controls, and the market refuses its writes", async () => {
-    await click("Sign out", page.getByRole("banner"));
-    await signIn(reader);
-    await page.getByRole("banner").getByText("auditor").waitFor();
-    await page.setViewportSize({ width: 375, height: 700 });
-    await page.emulateMedia({ colorScheme: "dark" });
-    const places = [
-      "/",
-      "/orders",
-      "/orders/0",
-      "/items?product=Runner",
-      "/items/1",
-      "/holds",
-      "/locations",
-      "/keys",
-    ];
-    for (const place of [...places, "/import", `/sales?name=${encodeURIComponent(evil)}`]) {
-      await page.goto(`${market.url}/office#${place}`);
-      await page.reload();
-      await main.getByRole("heading", { level: 1 }).waitFor();
-      await looksRight(place);
-      const buttons = await main.getByRole("button").allTextContents();
-      assert.deepEqual(
-        buttons.filter((name) => !/^(Export|Search|Show)/.test(name)),
-        [],
-        place,
+  await t.test(
+    "with a read-only API key, the back office shows no editing controls, and the market refuses every write",
+    async () => {
+      await click("Sign out", page.getByRole("banner"));
+      await signIn(reader);
+      await page.getByRole("banner").getByText("auditor").waitFor();
+      await page.setViewportSize({ width: 375, height: 700 });
+      await page.emulateMedia({ colorScheme: "dark" });
+      const places = [
+        "/",
+        "/orders",
+        "/orders/0",
+        "/items?product=Runner",
+        "/items/1",
+        "/holds",
+        "/locations",
+        "/keys",
+      ];
+      for (const place of [...places, "/import", `/sales?name=${encodeURIComponent(evil)}`]) {
+        await page.goto(`${market.url}/office#${place}`);
+        await page.reload();
+        await main.getByRole("heading", { level: 1 }).waitFor();
+        await looksRight(place);
+        const buttons = await main.getByRole("button").allTextContents();
+        assert.deepEqual(
+          buttons.filter((name) => !/^(Export|Search|Show)/.test(name)),
+          [],
+          place,
+        );
+        assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 375, place);
+      }
+      const { paths } = await (await send(reader, "GET", "openapi.json")).json();
+      const changes = Object.entries<object>(paths).flatMap(([path, methods]) =>
+        Object.keys(methods).flatMap((method) =>
+          /^(post|patch|delete)$/.test(method) ? [[method, path] as const] : [],
+        ),
       );
-      assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 375, place);
-    }
-    const { paths } = await (await send(reader, "GET", "openapi.json")).json();
-    const changes = Object.entries<object>(paths).flatMap(([path, methods]) =>
-      Object.keys(methods).flatMap((method) =>
-        /^(post|patch|delete)$/.test(method) ? [[method, path] as const] : [],
-      ),
-    );
-    assert.ok(changes.length > 25);
-    for (const [method, path] of changes)
-      assert.equal(
-        (await send(reader, method, path.slice(1).replace(/\{\w+\}/, "1"), {})).status(),
-        403,
-        path,
-      );
-  });
+      assert.ok(changes.length > 25);
+      for (const [method, path] of changes)
+        assert.equal(
+          (await send(reader, method, path.slice(1).replace(/\{\w+\}/, "1"), {})).status(),
+          403,
+          path,
+        );
+    },
+  );
 
-  await t.test("while the market is down, the page says so in plain language", async () => {
+  await t.test("while the market is down, the back office says so in plain language", async () => {
     await market.hold("order-1");
     await click("Menu", page.getByRole("banner"));
     await show("Holds");
@@ -630,11 +645,14 @@ test("a shopkeeper's daily tasks in the back office", {
     assert.deepEqual(wrong, []);
   });
 
-  await t.test("without TLS, the page asks for no key", async () => {
-    const plain = await browser.newPage();
-    await plain.route("**/*", (route) => route.fulfill({ path: join(root, "dist/office.html") }));
-    await plain.goto("http://shop.example/office");
-    await plain.getByText("This connection is not encrypted").waitFor();
-    assert.equal(await plain.getByLabel("Your key").count(), 0);
-  });
+  await t.test(
+    "over plain HTTP, the back office warns that the connection is not encrypted, and does not ask for an API key",
+    async () => {
+      const plain = await browser.newPage();
+      await plain.route("**/*", (route) => route.fulfill({ path: join(root, "dist/office.html") }));
+      await plain.goto("http://shop.example/office");
+      await plain.getByText("This connection is not encrypted").waitFor();
+      assert.equal(await plain.getByLabel("Your key").count(), 0);
+    },
+  );
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { connect } from "./connection.ts";
 
-/** Lets all promises that are due settle. */
+/** Waits one turn of the event loop, so that all pending promise callbacks run. */
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Mocks the page's stream requests. Each stream sends what the test writes, and never ends by itself. */
@@ -20,7 +20,7 @@ function mockStreams(t: TestContext): readonly ReadableStreamDefaultController<U
   return streams;
 }
 
-test("a silent stream is replaced, and an empty line is a heartbeat", async (t) => {
+test("the console reconnects when its stream is silent for 25 seconds, and counts an empty line as a heartbeat", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const streams = mockStreams(t);
   const states: string[] = [];

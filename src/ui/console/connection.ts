@@ -1,4 +1,4 @@
-/** Receives frames from the console's server, and connects again when the stream ends. */
+/** Reads the stream of JSON updates ("frames") from the console's server, and reconnects when the stream ends. */
 import type { Frame } from "../model/frames.ts";
 
 export interface ConnectionEvents {
@@ -7,7 +7,7 @@ export interface ConnectionEvents {
 }
 
 const reconnectDelayMs = 1_000;
-/** The server sends at least an empty line every ten seconds. Without it, the connection is dead. */
+/** The server sends a heartbeat (an empty line) every 10 s. After this much silence, the page reconnects. */
 const silenceTimeoutMs = 25_000;
 
 const parse = (line: string): readonly Frame[] => (line === "" ? [] : [JSON.parse(line) as Frame]);

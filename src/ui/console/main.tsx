@@ -1,4 +1,4 @@
-/** Starts the page in a browser: connects it to the console's server, and draws it again when something changes. */
+/** The browser entry point of the console. It connects to the console's server, and re-renders on every update. */
 import { render } from "preact";
 import { emptyView, reduce } from "../model/view-state.ts";
 import { marketApi } from "../office/market-requests.ts";
@@ -16,7 +16,7 @@ let connection: AppProps["connection"] = "lost";
 let isDue = false;
 
 function go(path: string): void {
-  // The fragment stays: a reloaded or copied address still has the token.
+  // Keep the URL fragment, so that a reloaded or copied URL still contains the access token.
   history.pushState(null, "", `${path}${location.hash}`);
   draw();
   startAtTop();
@@ -27,7 +27,7 @@ const actions = serverActions(headers, go);
 function draw(): void {
   if (isDue) return;
   isDue = true;
-  // Several frames in one period are drawn once. A hidden tab draws nothing.
+  // Render at most once per animation frame, however many updates arrive. A hidden tab renders nothing.
   requestAnimationFrame(() => {
     isDue = false;
     const path = location.pathname + location.search;
@@ -39,7 +39,7 @@ function draw(): void {
 }
 
 addEventListener("popstate", draw);
-// A link leads to another screen without loading the page again.
+// Handle clicks on internal links here, so that switching screens does not reload the page.
 document.body.addEventListener("click", (event) => {
   const link = (event.target as Element).closest("a");
   if (link === null || link.hash !== location.hash || event.ctrlKey || event.metaKey || event.shiftKey)

@@ -1,4 +1,4 @@
-/** Starts the page of a recording, which is part of the same file. */
+/** The browser entry point of a saved recording of a market's history. The data is embedded in the same HTML file. */
 import { render } from "preact";
 import type { Recording } from "../model/recording.ts";
 import { emptyView } from "../model/view-state.ts";
@@ -8,7 +8,8 @@ import { Replay } from "./screens/replay-screen.tsx";
 const recording = JSON.parse(document.getElementById("recording")?.textContent ?? "{}") as Recording;
 
 /** A recording is read-only, so every action is rejected. */
-const rejectAction = (): Promise<never> => Promise.reject(new Error("This is a recording."));
+const rejectAction = (): Promise<never> =>
+  Promise.reject(new Error("This action is not available, because a recording is read-only."));
 const actions: Actions = {
   go: () => undefined,
   fault: rejectAction,

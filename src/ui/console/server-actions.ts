@@ -1,4 +1,4 @@
-/** Carries out what the screens ask for, by requests to the console's server. */
+/** Implements the console screens' `Actions` by sending HTTP requests to the console's server. */
 import type { Actions } from "../shared/actions.ts";
 
 const simulationWarning = `Simulated buyers place REAL orders in this market. They take its stock, count as its revenue, and reach its webhooks.
@@ -44,7 +44,8 @@ export function serverActions(headers: Readonly<Record<string, string>>, go: Act
     },
     confirmSimulation: () => {
       isConfirmed ||= confirm(simulationWarning);
-      if (!isConfirmed) throw new Error("Nothing was done.");
+      if (!isConfirmed)
+        throw new Error("Nothing was done. Simulated buyers start only if you confirm the warning.");
     },
   };
 }

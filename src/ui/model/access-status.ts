@@ -1,8 +1,8 @@
-/** The market's access, as its front-ends on all hosts report it. */
+/** The market's access mode (for example, open or API keys required), as reported by the front-ends on all hosts. */
 import type { ClusterStatus } from "../../protocol/process.ts";
 
 export interface AccessStatus {
-  /** The kinds of access in force: several during a change or an upgrade, and none if no front-end reports one. */
+  /** The distinct access modes reported. There may be several during a change or an upgrade, or none at all. */
   readonly kinds: readonly string[];
   /** The front-ends' warnings, without duplicates. */
   readonly warnings: readonly string[];

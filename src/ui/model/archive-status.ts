@@ -1,6 +1,6 @@
 /**
- * What the order replicas report about the archive. Each host is assessed separately, because hosts need not share an
- * archive.
+ * Summarises what the order replicas report about the backup archive. Each host is assessed separately, because each
+ * may have its own archive.
  */
 import { isoTime } from "../../lib/iso-time.ts";
 import { type ArchiveStatus, archiveLagMaxMs, mergeArchiveStatuses } from "../../protocol/archive.ts";
@@ -13,11 +13,11 @@ export interface ArchiveNote {
   readonly advice: string;
   /** If absent, the severity is `warning`. */
   readonly severity?: "notice";
-  /** Set if the cause is not in the archive. */
+  /** Set if the problem is caused by the market's processes rather than by the archive. */
   readonly topic?: "processes";
 }
 
-/** A gap or a damaged file cannot be undone, so it is only a notice once the operator knows of it. */
+/** Advice for a gap or a damaged file. Neither can be repaired, so once acknowledged it is downgraded to a notice. */
 function lossAdvice(advice: string, isAcknowledged = false): Pick<ArchiveNote, "advice" | "severity"> {
   return isAcknowledged
     ? {
@@ -29,7 +29,10 @@ function lossAdvice(advice: string, isAcknowledged = false): Pick<ArchiveNote, "
 
 const acknowledgeAdvice = (advice: string): string => `${advice} Then run \`bazaar archive acknowledge\`.`;
 
-/** Describes what the archive lacks. The lag covers only pending writes, so it is the answer only if the rest is restorable. */
+/**
+ * Describes which data is missing from the archive. `lagMs` measures only pending writes, so it describes the loss only
+ * if everything written earlier can be restored.
+ */
 function missingDataText({ isRestorable, fullCopyAtMs, lagMs, problem }: ArchiveStatus): string {
   if (isRestorable === false)
     return fullCopyAtMs === undefined
@@ -54,7 +57,7 @@ function notesOf(name: string, status: ArchiveStatus): ArchiveNote[] {
     meaning: `Moments between ${isoTime(fromMs)} and ${isoTime(toMs)} cannot be restored.`,
     ...lossAdvice(
       damaged === undefined
-        ? "To ride out longer failures of the archive, raise --log-keep."
+        ? "Raise --log-keep, so that a longer outage of the archive leaves no gap."
         : "Later moments are not affected. Check the storage.",
       acknowledged?.gaps.some((gap) => gap.fromMs <= fromMs && toMs <= gap.toMs),
     ),

@@ -22,7 +22,7 @@ const faultEndKinds = new Set([
   "recovery-finished",
 ]);
 
-/** The events that explain a change of the curves. */
+/** Selects the events to mark on a chart: faults, ends of faults, and new leaders. */
 export function marksOf(events: readonly ShownEvent[]): readonly Mark[] {
   return events.flatMap(({ at, kind, tone, process, text }): Mark[] => {
     const mark = { at, text: `${process} ${text}` };
@@ -34,13 +34,13 @@ export function marksOf(events: readonly ShownEvent[]): readonly Mark[] {
 
 export const width = 1_000;
 export const height = 100;
-/** A gap of more than this many periods interrupts the line. */
+/** Two samples are not joined by a line if they are more than this many sampling periods apart. */
 const gapPeriods = 2.5;
 export const secondMs = 1_000;
 
 export const xOf = (at: number, { from, to }: Window): number => ((at - from) * width) / (to - from);
 
-/** The next of 1, 2, 5, 10, … that is not below the value. */
+/** Rounds up to 1, 2 or 5 times a power of ten, for use as the top of the y axis. */
 export function niceMax(value: number): number {
   const power = 10 ** Math.floor(Math.log10(Math.max(value, 1e-9)));
   const factor = [1, 2, 5, 10].find((each) => each * power >= value) ?? 10;
@@ -49,7 +49,7 @@ export function niceMax(value: number): number {
 
 export type Value = (sample: Sample) => number | null;
 
-/** The path of an SVG: a new part begins after each hole. */
+/** Builds the SVG path of a chart's line. The line is interrupted wherever samples are missing. */
 export function pathOf(
   samples: readonly Sample[],
   value: Value,
@@ -67,13 +67,13 @@ export function pathOf(
     }
     const isJoined = sample.at - lastAt <= gapPeriods * everyMs;
     const point = `${xOf(sample.at, window).toFixed(1)},${(height - (y * height) / max).toFixed(1)}`;
-    // A single measurement between two holes is drawn as a short line.
+    // `h0.1` draws a tiny dash, so that an isolated sample is still visible.
     path += isJoined ? `L${point}` : `M${point}h0.1`;
     lastAt = sample.at;
   }
   return path;
 }
 
-/** The last measurement up to this time. */
+/** The latest sample up to time `at` (plus half a period). Undefined if `at` falls in a gap between samples. */
 export const sampleAt = (samples: readonly Sample[], at: number, everyMs: number): Sample | undefined =>
   samples.findLast((sample) => sample.at <= at + everyMs / 2 && sample.at > at - gapPeriods * everyMs);

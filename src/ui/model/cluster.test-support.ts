@@ -1,4 +1,4 @@
-/** Statuses of clusters for tests. */
+/** Builds `ClusterStatus` fixtures for tests. */
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { ProcessRow } from "./majority.ts";
 
@@ -21,7 +21,10 @@ function row(role: ProcessRow["role"], id: number, changes: Changes): ProcessRow
   return { ...own, ...state, ...changes[name] } as ProcessRow;
 }
 
-/** Three replicas, of which order-3 leads, a catalog and a front-end. `changes` is keyed by process name. */
+/**
+ * A healthy cluster: three replicas (order-3 leads), a catalog and a front-end. `changes` overrides fields by process
+ * name.
+ */
 export function clusterOf(changes: Changes = {}, others: Partial<ClusterStatus> = {}): ClusterStatus {
   const replicas = [1, 2, 3].map((id) => row("order", id, changes));
   return {

@@ -1,6 +1,6 @@
-/** Faults that the console can cause, and how to type them as commands. */
+/** The faults that the console can inject, and the equivalent shell commands. */
 
-/** `verb` is the action. Most of these are passed on as control requests, whose wire format has this field name. */
+/** A fault to inject or to end. The action is called `verb` to match the control requests sent to the supervisor. */
 export type FaultRequest =
   /** `name`: a process, or a group such as `leader`. */
   | { readonly verb: "kill"; readonly name: string; readonly stayDown: boolean }
@@ -36,7 +36,7 @@ function subcommandsOf(request: FaultRequest): readonly string[] {
   }
 }
 
-/** Formats a fault as shell commands. `command` and `data` come from the market's frame (frames.ts). */
+/** Formats a fault as shell commands. `command` is the command-line template, and `data` is the data directory. */
 export function commandLines(
   request: FaultRequest,
   { command, data }: { readonly command: string; readonly data: string },

@@ -1,10 +1,10 @@
 /**
- * What the console's page shows, as data: a sequence of frames. They come from a running market, or from a recording.
- * The page does not know which, so whoever can produce frames can use its screens.
+ * The console's page is driven by a sequence of JSON updates, called frames. They come from a running market or from a
+ * recording. The page cannot tell the difference, so any source of frames can reuse its screens.
  */
 import type { ClusterStatus } from "../../protocol/process.ts";
 
-/** An event as `watch` prints it. */
+/** A timeline event, formatted as `bazaar watch` prints it. */
 export interface ShownEvent {
   /** Unix milliseconds, with a fraction. */
   readonly at: number;
@@ -16,12 +16,12 @@ export interface ShownEvent {
   readonly text: string;
 }
 
-/** Measurements of one period. `null`: not known, for example because no process answered. */
+/** The measurements of one sampling period. A value is `null` if unknown, for example because no process answered. */
 export interface Sample {
   /** The end of the period, in Unix milliseconds. */
   readonly at: number;
   readonly ordersPerSecond: number | null;
-  /** How long clients waited for the answers to their orders. */
+  /** The median latency of orders, as seen by clients. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
   /** The longest time between two commits with orders; known only while orders arrive steadily. */
@@ -50,20 +50,20 @@ export type PromiseName = (typeof promiseNames)[number];
 export interface PromiseVerdict {
   readonly name: PromiseName;
   readonly verdict: "holds" | "not-judged" | "broken";
-  /** What was examined, such as `412 operations`. */
+  /** A description of what was checked to reach the verdict, such as `412 operations`. */
   readonly evidence: string;
   /** When the guarantee was last checked, in Unix milliseconds. */
   readonly judgedAt: number | null;
-  /** The smallest history that shows a broken promise, as text. */
+  /** If the guarantee was violated: the shortest history of operations that proves it, as text. */
   readonly history?: string;
 }
 
 export interface ShopperState {
   readonly running: boolean;
-  /** Rounds per second, summed over all clients. */
+  /** Shopping rounds per second, summed over all simulated shoppers. */
   readonly rate: number;
   readonly placed: number;
-  /** How many of the placed orders the checkers have examined. */
+  /** How many of the placed orders have been checked against the guarantees. */
   readonly judged: number;
   /** Requests that failed although a majority of the replicas worked. */
   readonly errors: number;
@@ -85,11 +85,11 @@ export interface MarketFacts {
   /** The path of the market's items in the API, such as `stocks`. */
   readonly resource: string;
   readonly rights: Rights;
-  /** All topics of events. */
+  /** All topics by which the timeline's events can be filtered. */
   readonly topics: readonly string[];
-  /** How to type a command of Bazaar, with `VERB` for the subcommand and its operands. */
+  /** A template for Bazaar's command line, in which `VERB` stands for the subcommand and its arguments. */
   readonly command: string;
-  /** The path of the data directory, as for a shell. */
+  /** The path of the data directory, ready to paste into a shell command. */
   readonly data: string;
   /** Number of decimal places in the market's currency: a price of 9.50 is 950 minor units with two decimals. */
   readonly decimals: number;

@@ -33,12 +33,12 @@ test("with an external log, one working replica is enough", () => {
   assert.match(consequenceOf(clusterOf(changes, others), kill), /^Orders stop .* no order replica is left/);
 });
 
-test("the published systems' replication protocol is never reported as safe", () => {
+test("with the course engine, the predicted effect of a fault warns that nothing is safe", () => {
   const fault = { verb: "kill", name: "catalog-1", stayDown: false } as const;
   assert.match(consequenceOf(clusterOf({}, { engine: "course" }), fault), /^Nothing is safe/);
 });
 
-test("the consequence of a fault says whether orders pause, stop or continue", () => {
+test("the predicted effect of a fault says whether orders will pause, stop or continue", () => {
   const kill = (name: string) => ({ verb: "kill", name, stayDown: true }) as const;
   assert.match(consequenceOf(clusterOf(), kill("leader")), /^Orders pause .* no other replica may fail/);
   assert.match(consequenceOf(clusterOf(), kill("order-1")), /^Orders continue; no other/);

@@ -7,11 +7,11 @@ export type ProcessRow = ClusterStatus["processes"][number];
 
 export interface QuorumStatus {
   readonly replicas: number;
-  /** The number of working replicas. If they store the log themselves, only those connected through one common replica count. */
+  /** The number of working voters. With the embedded log, it is the largest group that any one replica can reach. */
   readonly connected: number;
   /** The number of connected replicas that are needed to accept orders. */
   readonly needed: number;
-  /** How many more may fail while orders continue; negative: orders wait. */
+  /** How many more replicas may fail before orders stop. Negative if orders have already stopped. */
   readonly spare: number;
 }
 
@@ -21,31 +21,31 @@ const isVoter = ({ role, membership = "voter" }: ProcessRow): boolean =>
 const isWorking = ({ life, state, silent, diskFull, diskHangsMs }: ProcessRow): boolean =>
   life === "ready" && state !== "recovering" && !silent && !diskFull && diskHangsMs === undefined;
 
-/** The processes that a name stands for: one process, or a group. */
+/** Resolves a process name, or a group name such as `followers`, to the names of the matching processes. */
 export function processesNamed(name: string, { processes, leader }: ClusterStatus): readonly string[] {
   return processes.filter((row) => matchesProcessName(name, row, leader)).map((row) => row.name);
 }
 
-/** Whether the replicas keep the log, so that orders need a majority of them. */
+/** Whether the replicas store the log themselves (embedded Raft), so that orders need a majority of the replicas. */
 export const keepsLog = ({ engine }: ClusterStatus): boolean => engine === "embedded";
 
 export function quorumStatusOf(cluster: ClusterStatus): QuorumStatus {
   const { processes, links } = cluster;
   const voters = processes.filter(isVoter);
   const working = voters.filter(isWorking);
-  // An external log has a majority of its own. The published protocol does not wait for one.
+  // One replica is enough: an external log (etcd, PostgreSQL) has its own quorum, and the course engine uses none.
   if (!keepsLog(cluster))
     return { replicas: voters.length, connected: working.length, needed: 1, spare: working.length - 1 };
   const isCut = (a: string, b: string): boolean =>
     links?.cuts.some(({ from, to }) => (from === a && to === b) || (from === b && to === a)) ?? false;
-  // A leader needs connections to a majority. The others need none to each other.
+  // Only the leader must reach a majority. Followers do not need connections to each other.
   const reached = working.map(({ name }) => working.filter((peer) => !isCut(name, peer.name)).length);
   const connected = Math.max(0, ...reached);
   const needed = Math.floor(voters.length / 2) + 1;
   return { replicas: voters.length, connected, needed, spare: connected - needed };
 }
 
-/** The cluster as it will be just after the fault. */
+/** Predicts the cluster's status just after the requested fault is injected. */
 function clusterAfterFault(cluster: ClusterStatus, request: FaultRequest): ClusterStatus {
   switch (request.verb) {
     case "kill":

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { plainMessage } from "./plain-message.ts";
 
-test("an error message loses its advice for programs, and keeps its advice for people", () => {
+test("API errors shown in the browser omit advice about routes and flags, and keep advice that a shopkeeper can follow", () => {
   const plain = (message: string, reason = "other") => plainMessage({ reason, message });
   assert.doesNotMatch(plain("No leader; use ?consistency=stale.", "unavailable"), /consistency/);
   assert.match(

@@ -1,4 +1,4 @@
-/** Rewrites API errors for people, and drops the advice that is meant for programs. */
+/** Rewrites API error messages for display in the browser, and removes advice that only a programmer could follow. */
 
 export interface ApiError {
   /** The HTTP status. */
@@ -22,7 +22,7 @@ const messagesByReason: Readonly<Record<string, string>> = {
   unauthorized: keyRefused,
   "invalid-token": keyRefused,
   "difference-changed": "The amounts have changed meanwhile, so nothing was exchanged. Review them again.",
-  "stock-changed": "The stock has changed since you began. Close this, and count again.",
+  "stock-changed": "The stock has changed since you opened this dialog. Close it, and count again.",
 };
 
 /** Matches text that names a route, a parameter, a header, a flag or a command. */
@@ -37,7 +37,7 @@ const fieldNames: Readonly<Record<string, string>> = {
   opensAt: "“Opens at”",
 };
 
-/** Rewrites a message with the labels of forms instead of the names of fields, and with local times. */
+/** Replaces API field names in a message with the form's labels, and UTC timestamps with local times. */
 const withFormLabels = (message: string): string =>
   message
     .replace("say --similar same", "choose “are the same item” above")

@@ -10,7 +10,7 @@ test("a healthy cluster has no problems", () => {
   assert.deepEqual(problemsOf(clusterOf()), []);
 });
 
-test("without a majority, orders are called safe only if every replica has reported an intact log", () => {
+test("when the majority is lost, the status says that acknowledged orders are safe only if every replica reported an intact log", () => {
   const majority = (row: object) =>
     problemsOf(clusterOf({ "order-1": row, "order-2": row }, { leader: null }))[0];
   assert.match(majority({ life: "paused" })?.meaning ?? "", /are safe/);
@@ -19,7 +19,7 @@ test("without a majority, orders are called safe only if every replica has repor
   assert.match(majority({ state: "recovering", awaits: "log" })?.remedy?.advice ?? "", /restore the market/);
 });
 
-test("an archive's lag is reported as the possible data loss only if the rest is known to be restorable", () => {
+test("the status says how many seconds an archive lacks only if the archive is known to be restorable", () => {
   const meaningOf = (status: object): string => {
     const archive = { location: "/archive", lagMs: 0, ...status };
     return problemsOf(clusterOf({ [`${clusterOf().leader}`]: { archive } }))[0]?.meaning ?? "";
@@ -33,7 +33,7 @@ test("an archive's lag is reported as the possible data loss only if the rest is
   assert.match(meaningOf({ isRestorable: true, lagMs: 9_000 }), /lacks the last 9 s/);
 });
 
-test("a pause is a warning, unless the operator may have intended it", () => {
+test("paused sales are reported as a warning by default, or as a notice if the leader marks them so", () => {
   const note = { feature: "sales", title: "", meaning: "", advice: "" };
   const paused = [note, { ...note, severity: "notice" }] as const;
   const problems = problemsOf(clusterOf({ [`${clusterOf().leader}`]: { paused } }));
@@ -43,7 +43,7 @@ test("a pause is a warning, unless the operator may have intended it", () => {
   );
 });
 
-test("each fault is named, with the command that ends it", () => {
+test("paused processes, cut links and slow links are each reported as a problem, and a pause comes with the resume command", () => {
   const [problem] = problemsOf(clusterOf({ "order-1": { life: "paused" } }));
   assert.equal(problem?.title, "order-1 is paused");
   assert.deepEqual(problem.remedy?.request, { verb: "resume", name: "order-1" });
@@ -80,7 +80,7 @@ test("a host that does not answer is a problem, although none of its processes i
   ]);
 });
 
-test("a majority is required only if the replicas store the log themselves", () => {
+test("with PostgreSQL as the log, losing two of three replicas is not reported as a lost majority", () => {
   const changes = { "order-1": { life: "down" }, "order-2": { life: "down" } } as const;
   assert.deepEqual(titles(clusterOf(changes, { engine: "postgres" })), [
     "order-1 is down",
@@ -92,7 +92,7 @@ test("a majority is required only if the replicas store the log themselves", () 
   assert.match(titles(clusterOf({}, { engine: "course" })).join(), /^This market runs .* unsafe$/);
 });
 
-test("a warning that several front-ends report is one problem", () => {
+test("the same warning from several front-ends is listed only once", () => {
   const warnings = ["The market is open. Anybody can order. Close it."];
   const cluster = clusterOf({ "frontend-1": { warnings }, "catalog-1": { role: "frontend", warnings } });
   assert.deepEqual(problemsOf(cluster), [

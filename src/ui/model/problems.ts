@@ -1,4 +1,4 @@
-/** What is wrong with a market, what that means, and what to do about it: the most important first. */
+/** Derives a list of problems from a cluster's status, each with an explanation and a remedy, the most severe first. */
 import type { LinkCut } from "../../lib/net/link-faults.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { accessStatus } from "./access-status.ts";
@@ -34,21 +34,21 @@ export interface Problem {
   };
 }
 
-/** A replica that applies entries normally is at most this many commands behind, even under full load. */
+/** A healthy replica is at most this many commands behind the leader, even under full load. */
 const normalLag = 10_000;
 
 const isOrderReplica = ({ role }: ProcessRow): boolean => role === "order";
 
 /**
- * Whether every replica reports an intact log. A stopped replica's files are unknown, and it may be one of the few that
- * have an order.
+ * Whether every replica reports an intact log. A stopped replica counts as not intact: the state of its files is
+ * unknown, and it may hold one of the few copies of an acknowledged order.
  */
 const areLogsIntact = ({ processes }: ClusterStatus): boolean =>
   processes
     .filter(isOrderReplica)
     .every(({ state, inDoubt }) => state !== undefined && state !== "recovering" && !inDoubt);
 
-/** Whether the replicas that still have their logs are fewer than a majority, so that the others can never recover theirs. */
+/** Whether so many replicas have lost their logs that no majority has one. The lost logs then cannot be recovered. */
 export function hasLostLog(cluster: ClusterStatus): boolean {
   const { replicas, needed } = quorumStatusOf(cluster);
   return (
@@ -58,7 +58,7 @@ export function hasLostLog(cluster: ClusterStatus): boolean {
   );
 }
 
-/** What to do if recovering replicas wait for data that no running peer has. */
+/** Advice for the operator if recovering replicas wait for data that no running peer has. Otherwise undefined. */
 export function stalledRecovery(cluster: ClusterStatus): string | undefined {
   if (hasLostLog(cluster))
     return "Too many replicas have lost their logs to recover them. `bazaar status` prints the commands that restore the market.";
@@ -69,7 +69,7 @@ export function stalledRecovery(cluster: ClusterStatus): string | undefined {
 
 function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
   const { spare, connected, replicas, needed } = quorumStatusOf(cluster);
-  const remedy = { advice: stalledRecovery(cluster) ?? "End the faults listed below." };
+  const remedy = { advice: stalledRecovery(cluster) ?? "Fix the problems listed below." };
   if (spare < 0 && (!keepsLog(cluster) || replicas === 1)) {
     return [
       {
@@ -112,7 +112,10 @@ function protocolProblem({ engine }: ClusterStatus): readonly Problem[] {
   ];
 }
 
-/** The first sentence of a warning says what is wrong, and the others what that means and what to do. */
+/**
+ * Turns each access warning into a problem. The warning's first sentence becomes the title, and the rest the
+ * explanation.
+ */
 function accessProblems(cluster: ClusterStatus): readonly Problem[] {
   return accessStatus(cluster).warnings.map((warning) => {
     const [title = "", ...others] = warning.split(". ");
@@ -181,7 +184,7 @@ function engineAndClockProblems(cluster: ClusterStatus): readonly Problem[] {
   ];
 }
 
-/** Hosts whose processes are missing from the status. */
+/** Reports each host that does not answer. The processes of such a host are missing from the status. */
 function hostProblems({ silentHosts = [] }: ClusterStatus): readonly Problem[] {
   return silentHosts.map((host) => ({
     severity: "warning",
@@ -196,12 +199,12 @@ function hostProblems({ silentHosts = [] }: ClusterStatus): readonly Problem[] {
 export const hostText = ({ host }: { readonly host?: string }): string =>
   host === undefined ? "this host" : `the host ${host}`;
 
-/** Names each draining host, in a form that can begin a sentence. */
+/** Describes each draining host as "this host" or "the host NAME". */
 export function drainingHosts({ processes }: ClusterStatus): readonly string[] {
   return [...new Set(processes.filter(({ draining }) => draining).map(hostText))];
 }
 
-/** For each host whose certificate was not renewed, the reason. */
+/** Lists a `[host, reason]` pair for each host that failed to renew its TLS certificate. */
 export function failedRenewals({ processes }: ClusterStatus): readonly (readonly [string, string])[] {
   const all = processes.flatMap((row) =>
     row.certificateProblem === undefined ? [] : [[hostText(row), row.certificateProblem] as const],
@@ -216,7 +219,8 @@ function renewalProblems(cluster: ClusterStatus): readonly Problem[] {
     title: `The certificate of ${host} was not renewed`,
     meaning,
     remedy: {
-      advice: "Put a valid certificate and its key into the files. A start refuses files that it cannot use.",
+      advice:
+        "Put a valid certificate and its key into the TLS files before the next restart, which would fail with the present ones.",
     },
   }));
 }
@@ -231,7 +235,7 @@ function drainProblems(cluster: ClusterStatus): readonly Problem[] {
   }));
 }
 
-/** What the death or pause of a process means for the others. */
+/** Describes how the market is affected while this process is down or paused. */
 function effectOf({ role, name, life }: ProcessRow, cluster: ClusterStatus): string {
   const others = cluster.processes.filter((row) => row.role === role && row.name !== name);
   switch (role) {
@@ -240,7 +244,7 @@ function effectOf({ role, name, life }: ProcessRow, cluster: ClusterStatus): str
       const outlook = isStuck ? "" : " It catches up by itself when it is back.";
       if (quorumStatusOf(cluster).spare >= 0) return `The other replicas continue without it.${outlook}`;
       return keepsLog(cluster) && others.length > 0
-        ? `It is missing for a majority.${outlook}`
+        ? `Without it, too few replicas work to form a majority.${outlook}`
         : "No other replica works.";
     }
     case "catalog":
@@ -330,7 +334,8 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
     problems.push({
       severity: "notice",
       title: `${name} is in doubt`,
-      meaning: "The end of its log was damaged. Until it has caught up, its vote counts only if all agree.",
+      meaning:
+        "The end of its log was damaged. Until it has caught up, its vote counts only if all replicas agree.",
     });
   }
   if (isOrderReplica(row) && position !== undefined && leaderPosition - position > normalLag) {
@@ -343,7 +348,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
   return problems;
 }
 
-/** The cuts, with those in both directions listed once. */
+/** Lists the cut links, merging two opposite one-way cuts into one two-way cut. */
 export function distinctCuts(
   cuts: readonly LinkCut[],
 ): readonly (LinkCut & { readonly isOneWay: boolean })[] {

@@ -6,7 +6,7 @@ const event = (process: string, given: RecordedEvent["event"], at = 0): Recorded
   return { at, process, event: given, kind: given.kind, topic: "", tone: "quiet", text: "" };
 };
 
-test("the cluster's state at any time is computed from the earlier events", () => {
+test("a recording reconstructs the leader, links and process states at any moment from the earlier events", () => {
   const started = ["order-1", "order-2", "frontend-1"].flatMap((name) => [
     event(name, { kind: "process-started", pid: 7 }),
     event(name, { kind: "process-ready", tookMs: 1 }),
@@ -52,7 +52,7 @@ test("the order rate is computed from successive order counts", () => {
   ]);
 });
 
-test("a kill and the resulting exit count as one failure, and a spontaneous exit as another", () => {
+test("in a recording, a kill and the resulting exit count as one failure, and an unexpected exit counts as its own failure", () => {
   const exited = { kind: "process-exited", code: 1, signal: null, restartInMs: 0 } as const;
   const events = [
     event("order-1", { kind: "process-started", pid: 7 }),

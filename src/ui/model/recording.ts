@@ -1,6 +1,7 @@
 /**
- * A market's past, from the logs of its processes and the database of a replica. The state at any time is computed
- * from the events before it. The logs do not say which position each replica had.
+ * A recording is a market's history, read from the processes' log files and one replica's database. The cluster's
+ * status at any moment is computed from the earlier events. It lacks each replica's log position, because the log files
+ * do not contain that.
  */
 
 import type { LinkRules } from "../../lib/net/link-faults.ts";
@@ -19,9 +20,9 @@ export interface Recording {
   readonly resource: string;
   /** The events, sorted by time. */
   readonly events: readonly RecordedEvent[];
-  /** The order count at the time of each event. Empty if they are not known. */
+  /** The total number of orders at the time of each event. Empty if the order counts are unknown. */
   readonly counts: readonly OrderCount[];
-  /** The order count at regular intervals. */
+  /** The total number of orders, sampled at regular intervals. */
   readonly orders: readonly OrderCount[];
 }
 
@@ -49,7 +50,7 @@ export function failuresIn(events: readonly RecordedEvent[]): readonly number[] 
   });
 }
 
-/** Orders a second between two counts, as measurements at the end of each period. */
+/** Converts successive order counts to samples of orders per second, each timed at the end of its interval. */
 export function orderRates({ orders }: Pick<Recording, "orders">): readonly Sample[] {
   return orders.slice(1).map(({ at, orders: count }, i) => {
     const before = orders[i] as OrderCount;
@@ -124,7 +125,7 @@ function linksAfter(links: LinkRules, { process, event }: RecordedEvent): LinkRu
   }
 }
 
-/** The cluster after the first `count` events. */
+/** Reconstructs the cluster's status after the first `count` events of a recording. */
 export function clusterAfter({ market, resource, events }: Recording, count: number): ClusterStatus {
   const rows = new Map<string, ProcessRow>();
   let links: LinkRules = { cuts: [], slows: [] };

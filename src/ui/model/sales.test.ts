@@ -16,12 +16,12 @@ const sales: readonly ListedSale[] = [
   { name: "past", status: "ended", items: ["Cap"], products: [] },
 ];
 
-test("a sale covers its items, its products' variants, and the items that use them, until it ends", () => {
+test("until a sale ends, it includes its listed items, the variants of its products, and bundles that contain them", () => {
   const found = Array.from(salesByItem(items, sales), ([item, { name }]) => [item, name]);
   assert.deepEqual(Object.fromEntries(found), { Set: "drop", "Shoe 42": "drop", "Early bird": "show" });
 });
 
-test("an item counts as queued for if it shares stock with an item in a sale or with a waiting list", () => {
+test("an item is not listed as free of queues if it shares stock with an item that has a sale or a waiting list", () => {
   assert.deepEqual(itemsWithoutQueue(items, sales, new Set()), [{ name: "Cap" }]);
   assert.deepEqual(itemsWithoutQueue(items, [], new Set(["Set", "Hall"])), [{ name: "Cap" }]);
 });

@@ -1,4 +1,6 @@
-/** Which items are in a sale. The console has the operator's token, so its orders would pass the sale's queue. */
+/**
+ * Finds the items that buyers queue for. The console needs this because its operator's token would bypass the queue.
+ */
 
 export interface ListedSale {
   readonly name: string;
@@ -13,7 +15,9 @@ export interface SaleItem {
   readonly uses?: readonly { readonly name: string }[] | undefined;
 }
 
-/** Maps item names to their current sale. It includes the items that a sale covers, and the items that use them. */
+/**
+ * Maps each item's name to the sale that includes it, directly, by product, or as a bundle's part. Ignores ended sales.
+ */
 export function salesByItem(
   items: readonly SaleItem[],
   sales: readonly ListedSale[],
@@ -33,8 +37,8 @@ export function salesByItem(
 }
 
 /**
- * The items that can be ordered without taking units that buyers queue for, even through a shared stock. `awaited`
- * lists the items with a waiting list.
+ * The items that can be ordered without taking units that buyers are queuing for, whether directly or through a
+ * bundle's components. `awaited` contains the names of the items that have a waiting list.
  */
 export function itemsWithoutQueue<Item extends SaleItem>(
   items: readonly Item[],

@@ -19,7 +19,7 @@ const elected = {
   text: "was elected",
 } as const;
 
-test("the explanation of a slow order names the fault and the replica that finally answered", () => {
+test("the explanation of a slow order names the fault and the newly elected leader that answered the order", () => {
   const events = [killed, elected];
   assert.match(
     explainOrderDelay({ timing: timing(900), events }),
@@ -30,7 +30,7 @@ test("the explanation of a slow order names the fault and the replica that final
   assert.match(explainOrderDelay({ events }), /client is unknown/);
 });
 
-test("a lease counts as held from its grant until it ends or the granting replica restarts", () => {
+test("an order's trace treats a front-end as a lease holder from the grant until the lease ends or the leader restarts", () => {
   const granted = (at: number, holder: string, session: number, process = "order-3") =>
     ({ at, process, event: { kind: "lease-granted", holder, session } }) as const;
   const events = [

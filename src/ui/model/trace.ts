@@ -20,25 +20,25 @@ export interface OrderTrace {
   /** The replica that appended the entry. */
   readonly leader?: string;
   /**
-   * The front-ends that held a lease from that replica. It told them to drop the items from their caches, and answered
-   * only when they had done so or their leases had expired.
+   * The front-ends that held a cache lease from the leader at the time. The leader told them to invalidate the ordered
+   * items, and answered the order only after they had done so or their leases had expired.
    */
   readonly holders: readonly string[];
-  /** How often the same request came again, and got the same answer. */
+  /** How many times the client repeated the request and received the stored reply. */
   readonly repeats: number;
   readonly cancelled?: LogEntry;
-  /** By when each replica had applied the order. Known for orders that were placed while the console was open. */
+  /** When each replica reported having applied the order. Known only for orders placed while the console was open. */
   readonly replicas: readonly { readonly process: string; readonly at: number }[];
-  /** How long its client waited, if the console knows the client. */
+  /** How long the client waited for the order. Known only if the console's own client placed it. */
   readonly timing?: TimedOrder;
-  /** What happened while the client waited, or around the order. */
+  /** The cluster's events while the client waited, or else around the time of the order. */
   readonly events: readonly ShownEvent[];
 }
 
-/** A lease that had expired is reported as ended when the next entry is appended, or just after. */
+/** The leader logs a lease's expiry late: when it appends the next entry, or up to this long afterwards. */
 const reportedWithinMs = 5;
 
-/** The front-ends that held a lease from `leader` at that time. `events` must be sorted by time. */
+/** The front-ends that held a cache lease from `leader` at time `at`. `events` must be sorted by time. */
 export function leaseHolders(
   events: readonly TimelineEvent[],
   leader: string,
@@ -50,7 +50,7 @@ export function leaseHolders(
     if (event.kind === "lease-ended") sessions.delete(event.session);
     if (happenedAt > at) continue;
     if (event.kind === "lease-granted") sessions.set(event.session, event.holder);
-    // The replica's process has restarted, and has no leases.
+    // A restart of the leader's process ends all the leases that it had granted.
     if (event.kind === "process-started") sessions.clear();
   }
   return [...new Set(sessions.values())].sort();
@@ -75,7 +75,7 @@ export function explainOrderDelay({ timing, events }: Pick<OrderTrace, "timing" 
   );
 }
 
-/** The failure or election among these events that has delayed a request, as one sentence. */
+/** Finds the failure or election in `events` that probably delayed a request, and describes it in words. */
 export function describeDelayCause(events: readonly ShownEvent[]): string | undefined {
   const during = events.filter(({ kind }) => !routineEventKinds.has(kind));
   const cause = during.find(({ tone, kind }) => tone === "bad" || /paused|cut|slowed|transferred/.test(kind));

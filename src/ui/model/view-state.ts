@@ -1,4 +1,4 @@
-/** What the screens show, computed from the frames so far. */
+/** The state that the console's screens display, built up from the updates (frames) received so far. */
 
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type {
@@ -12,16 +12,16 @@ import type {
 } from "./frames.ts";
 
 export interface ViewState extends MarketFacts {
-  /** `undefined` until the first status. */
+  /** `undefined` until the server has sent the first cluster status. */
   readonly cluster: ClusterStatus | undefined;
   /** When `cluster` was current, in Unix milliseconds. */
   readonly at: number;
-  /** Oldest first. */
+  /** The most recent events, oldest first. */
   readonly events: readonly ShownEvent[];
   readonly samples: readonly Sample[];
   readonly promises: readonly PromiseVerdict[];
   readonly shoppers: ShopperState | undefined;
-  /** Newest first. */
+  /** The most recent orders of the console's own clients, newest first. */
   readonly orders: readonly TimedOrder[];
   readonly notice: string | undefined;
   readonly ended: boolean;
@@ -54,7 +54,8 @@ export function reduce(state: ViewState, frame: Frame): ViewState {
   switch (frame.kind) {
     case "market": {
       const { kind: _, market: __, ...market } = frame;
-      // After a reconnect the server resends all that it has, so the view starts empty.
+      // The server sends this frame first after every reconnect, and then resends its history, so start from an empty
+      // view.
       return { ...emptyView, ...market };
     }
     case "status":

@@ -1,4 +1,4 @@
-/** Days and times in the viewer's time zone. A day is written as in a date field: `2027-03-01`. */
+/** Dates and times in the viewer's time zone. A day is a string such as `2027-03-01`, as in `<input type="date">`. */
 
 const twoDigits = (value: number): string => `${value}`.padStart(2, "0");
 
@@ -16,13 +16,13 @@ export function addDays(day: string, days: number): string {
   return dayOf(noon);
 }
 
-/** The API's parameters for these days, both included. */
+/** Converts an inclusive range of local days to the API's `since` and `until` query parameters. */
 export function periodOf(from: string | null, to: string | null): { since?: string; until?: string } {
   const start = (day: string): string => new Date(`${day}T00:00`).toISOString();
   return { ...(isDay(from) && { since: start(from) }), ...(isDay(to) && { until: start(addDays(to, 1)) }) };
 }
 
-/** Formats a time for a field of the type `datetime-local`. */
+/** Formats an ISO timestamp as the value of an `<input type="datetime-local">`. */
 export function localTime(iso: string | undefined): string {
   const date = new Date(iso ?? 0);
   return iso === undefined

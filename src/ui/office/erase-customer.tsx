@@ -1,4 +1,6 @@
-/** Erases a customer, after a warning of the orders that would lose their address. */
+/**
+ * The dialog that erases a customer's personal data. It warns about unshipped orders, which would lose their address.
+ */
 import type { JSX } from "preact";
 import { plural } from "../shared/format.ts";
 import { DialogButton } from "./forms.tsx";

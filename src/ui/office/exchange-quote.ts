@@ -1,6 +1,7 @@
 /**
- * Carries the discount and the taxes of returned units over to the new lines of an exchange. Taxes keep their rates. The
- * discount shrinks with the price but never grows, because it may have been a voucher. At equal prices nothing is owed.
+ * Computes the discount and taxes of the new items in an exchange from those of the returned items. Tax rates stay the
+ * same. The discount shrinks if the new items cost less, but never grows, because it may have been a fixed-amount
+ * voucher. If old and new items cost the same, nothing is owed.
  */
 import { present } from "../../lib/assert.ts";
 import {
@@ -51,8 +52,8 @@ export function valueReturnedLine(order: PricedLines, returned: ReturnedLine): V
     }) as const;
   const steps = withBreakdowns(order, [step(0, before), step(before, quantity)]);
   const { refundMinor: paidMinor, breakdown } = present(steps[1], "the return");
-  // The breakdown puts its rounding difference on the goods, whose price is fixed here. Move it to the discount, or
-  // else to the taxes.
+  // `breakdown` assigns any rounding difference to the price of the goods, but an exchange must keep the list price. So
+  // move the difference to the discount, or to the taxes if there is no discount.
   const surcharge = paidMinor - listPrice(returned);
   const discountMinor = Math.max(0, (breakdown.discountMinor && addedTax(breakdown.taxes)) - surcharge);
   const weights = breakdown.taxes.map((tax) => addedTax([tax]));
@@ -63,13 +64,16 @@ export function valueReturnedLine(order: PricedLines, returned: ReturnedLine): V
   return { ...returned, paidMinor, discountMinor, taxes };
 }
 
-/** The indexes of new lines, and the returned lines that they replace. */
+/** A group of new lines (by index) in an exchange, and the returned lines that they replace. */
 interface Replacement {
   readonly lines: readonly number[];
   readonly old: readonly ValuedLine[];
 }
 
-/** Pairs the variants of each product. The remaining new lines replace the remaining returned ones, of which there may be none. */
+/**
+ * Matches the new lines of an exchange with returned lines of the same product. All unmatched new lines form one group,
+ * which replaces the unmatched returned lines, if there are any.
+ */
 function replacements(returned: readonly ValuedLine[], lines: readonly QuotedLine[]): readonly Replacement[] {
   const goodsOf = ({ product, id }: QuotedLine): string | number => product ?? id;
   const paired = new Set(returned.map(goodsOf).filter((goods) => lines.map(goodsOf).includes(goods)));
@@ -93,7 +97,7 @@ function taxesAtSameRates(old: readonly ValuedLine[], bases: readonly TaxBase[])
   });
 }
 
-/** Taxes new shipping at the rates of the order's shipping. */
+/** Computes the taxes on an exchange's shipping charge, at the rates that applied to the original order's shipping. */
 function shippingTaxes(order: PricedLines, bases: readonly TaxBase[]): readonly Adjustment[] {
   const { paid, taxes: amounts } = present(paymentParts(order)[order.lines.length], "the shipping");
   const taxes = taxesOf(order).map((tax, i) => ({ ...tax, amountMinor: amounts[i] ?? 0 }));

@@ -1,4 +1,4 @@
-/** The dialog that exchanges units of an order. It shows the difference before it saves. */
+/** The dialog that exchanges units of an order for other items. It shows the price difference before saving. */
 import type { JSX } from "preact";
 import { present } from "../../lib/assert.ts";
 import { type PricedLines, sum } from "../../market/changes/line-shares.ts";
@@ -18,7 +18,7 @@ function pricedLines({ lines, adjustments: shown = [] }: Order): PricedLines {
   return { lines, details: { adjustments } };
 }
 
-/** The customer's offer from a waiting list for exactly these lines, if there is one. */
+/** Finds a hold for exactly these lines that a waiting list has offered to the customer, if there is one. */
 async function findOffer(
   request: Request,
   lines: readonly QuotedLine[],
@@ -31,7 +31,9 @@ async function findOffer(
   return holds.find((hold) => hold.offer && unitsOf(hold.lines) === unitsOf(lines));
 }
 
-/** Reads the order again, because it may have had a refund since the dialog opened. */
+/**
+ * Computes an exchange's amounts. Reloads the order first, because it may have been refunded since the dialog opened.
+ */
 async function quoteExchange(request: Request, shown: Order, values: Values, decimals: number) {
   const { lines: units, ...restocking } = returnOf(shown, values);
   const { data: order } = await request<Order>("GET", `orders/${shown.number}`);
@@ -40,7 +42,9 @@ async function quoteExchange(request: Request, shown: Order, values: Values, dec
     units.map(async ({ line, quantity }) => {
       const [bought, before] = [present(order.lines[line], "a returned line"), returnedUnitsOf(order, line)];
       if (before + quantity > bought.quantity)
-        throw new Error(`${bought.name} was returned meanwhile. Close this, and begin again.`);
+        throw new Error(
+          `Units of ${bought.name} were returned after you opened this dialog. Close it, and start the exchange again.`,
+        );
       const { product } = await readItem(request, bought.id);
       return valueReturnedLine(priced, { ...bought, product, line, quantity, before });
     }),

@@ -1,7 +1,7 @@
 /** Reads what was typed into a form. */
 import { parseMinorUnits } from "../shared/format.ts";
 
-/** The fields' texts, keyed by name, without spaces at the ends. A checkbox has `on` or nothing. */
+/** A form's trimmed values, keyed by field name. A checkbox's value is `on` if checked, and empty otherwise. */
 export type Values = Readonly<Record<string, string>>;
 
 export function valuesOf(form: HTMLFormElement): Values {
@@ -11,7 +11,7 @@ export function valuesOf(form: HTMLFormElement): Values {
   return Object.fromEntries(fields.map((field) => [field.name, textOf(field)]));
 }
 
-/** The lines of a text area. */
+/** Splits the content of a text area into trimmed, non-empty lines. */
 export const linesOf = (text = ""): readonly string[] =>
   text.split("\n").flatMap((line) => line.trim() || []);
 
@@ -20,16 +20,18 @@ export const noteOf = ({ note }: Values): { readonly note?: string } => (note ? 
 export const restockOf = ({ writeOff }: Values): { readonly restock?: false } =>
   writeOff ? { restock: false } : {};
 
-/** Reads a line such as “4 x Seat”. */
+/** Parses a line such as “4 x Seat” into an item name and a number of units (1 if omitted). */
 export function unitsOfLine(line: string): { readonly name: string; readonly units: number } {
   const [, units = "1", name = line] = /^(\d+)\s*[x×]\s+(.+)$/.exec(line) ?? [];
   return { name, units: Number(units) };
 }
 
-/** An amount in the currency's smallest unit. Throws a message for people. */
+/** Parses a typed amount such as “12.50” into the currency's smallest unit. Throws an error to show to the user. */
 export function amountOf(what: string, text: string, decimals: number): number {
   const minor = parseMinorUnits(text, decimals);
   if (minor === undefined)
-    throw new Error(`Write the ${what} as a number, such as ${(12).toFixed(decimals)}.`);
+    throw new Error(
+      `The ${what} is not a valid amount. Write it as a number, such as ${(12).toFixed(decimals)}.`,
+    );
   return minor;
 }

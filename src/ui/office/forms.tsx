@@ -1,4 +1,6 @@
-/** Forms. Their fields keep their own values, which are read when the form is sent. */
+/**
+ * Form components of the back office. The inputs are uncontrolled: their values are read when the form is submitted.
+ */
 
 import type { ComponentChildren, JSX, TargetedEvent } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
@@ -83,7 +85,9 @@ export function Filters(props: {
   );
 }
 
-/** A preview of the form's effect, and the function that applies exactly that effect. */
+/**
+ * What a two-step dialog shows before saving: a `summary` of the change, and `run`, which makes exactly that change.
+ */
 export interface Review {
   readonly summary: ComponentChildren;
   run(): Promise<string>;
@@ -92,7 +96,7 @@ export interface Review {
 type Action =
   /** `run` resolves to a success message. `edited` has only the fields that were changed. */
   | { run(values: Values, edited: Values): Promise<string> }
-  /** The dialog shows the review first, and runs it when the same values are sent again. */
+  /** Two steps: the first submit shows the review, and a second submit with unchanged values runs it. */
   | { review(values: Values): Promise<Review> };
 
 type DialogProps = Action & {
@@ -102,7 +106,7 @@ type DialogProps = Action & {
   /** The label of the button that submits the dialog. The default is `label`. */
   readonly submit?: string;
   readonly kind?: "danger" | "primary";
-  /** Says what the typed values would do. */
+  /** Describes the effect of submitting the current values. The text updates as the user types. */
   preview?(values: Values): string;
   readonly children?: ComponentChildren;
 };
@@ -127,7 +131,7 @@ export function DialogButton(props: DialogProps): JSX.Element {
   );
 }
 
-/** Otherwise a double click on “Review” would save. */
+/** “Review” turns into the save button after one click, so the second click of a double click must be ignored. */
 const ignoreDoubleClick = (event: MouseEvent): void => void (event.detail > 1 && event.preventDefault());
 
 function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
@@ -170,11 +174,11 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
       else if (review) finish(await review.run());
       else {
         const made = await props.review(values);
-        // The user may have gone on typing meanwhile.
+        // Discard the review if the user changed the form while the review was being computed.
         if (JSON.stringify(valuesOf(form)) === JSON.stringify(values)) setReview(made);
       }
     } catch (error) {
-      // After an unknown outcome the review stays, so that the next try repeats the same request.
+      // Discard the review only after a 409 conflict. After an unknown outcome, a retry must send the same request.
       if (error instanceof RequestRefusedError && error.facts.code === 409) setReview(undefined);
       setFailure((error as Error).message);
     }

@@ -1,4 +1,4 @@
-/** The screen of active holds, with the customers who hold the most. */
+/** The back office's list of active holds, and of the customers who have reserved the most units. */
 import type { JSX } from "preact";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { formatInteger, plural } from "../shared/format.ts";

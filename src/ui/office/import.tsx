@@ -1,4 +1,6 @@
-/** The screen that imports items from a file. Each change of an option refreshes the preview, until the import is confirmed. */
+/**
+ * The screen that imports items from a file. It previews the import, and refreshes the preview when an option changes.
+ */
 import type { JSX, TargetedEvent } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { plainMessage } from "../model/plain-message.ts";
@@ -13,7 +15,10 @@ type Plan = Api["Imported"];
 type Row = Plan["changes"][number];
 type Choices = Readonly<Record<string, string>>;
 
-/** The columns that every preview offers, with their labels. Others are offered if the file has them. */
+/**
+ * The item fields that the user can always map to a column, with their labels. Other fields appear only if the file has
+ * them.
+ */
 const usualColumns: Choices = {
   name: "Name",
   sku: "SKU",
@@ -24,7 +29,7 @@ const usualColumns: Choices = {
   product: "Variant of",
   location: "Location",
 };
-/** The market refuses larger files. */
+/** The largest file that the market accepts for an import. */
 const fileBytesMax = 64 * 1024 * 1024;
 const encodings = ["utf-8", "windows-1252", "windows-1250", "windows-1251", "iso-8859-15", "shift_jis"];
 
@@ -45,7 +50,10 @@ function Remarks({ plan }: { readonly plan: Plan }): JSX.Element {
   );
 }
 
-/** What a row changes in an existing item, apart from the price, which has a column. */
+/**
+ * Describes the changes that an imported row makes to an existing item, except the price, which the preview shows
+ * separately.
+ */
 function otherChanges({ kind, values }: Row): string {
   if (kind === "added") return "";
   return Object.entries(values)
@@ -140,7 +148,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
   ]);
   const send = async (dryRun: boolean): Promise<Plan> => {
     const path = `items/import?dryRun=${dryRun}${query.size > 0 ? "&" : ""}${query}`;
-    // A front-end reads one file at a time.
+    // Wait for the previous upload, because a front-end processes only one import file at a time.
     const reply = sending.current.then(() => request<Plan>("POST", path, file));
     sending.current = reply.catch(() => {});
     return (await reply).data;
@@ -154,7 +162,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
       const headings = error instanceof RequestRefusedError ? error.facts.problems?.[0]?.headings : undefined;
       if (headings === undefined) throw error;
       setLatest((before) => before ?? { columns: {}, ignoredColumns: headings, format: "table" });
-      throw new Error(`${(error as Error).message} Choose above which column has what.`);
+      throw new Error(`${(error as Error).message} Use the lists above to choose the column for each field.`);
     }
   });
   const carryOut = async (): Promise<void> => {

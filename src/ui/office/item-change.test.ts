@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { changeOf } from "./item-change.ts";
 
-test("edited form fields become a request body, and an emptied field removes its value", () => {
+test("the item form's edited fields are converted to a request body, with null for each emptied field", () => {
   const typed = {
     price: "3,5",
     options: "size: 42\n\nfit : a: b",

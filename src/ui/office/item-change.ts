@@ -7,7 +7,10 @@ function optionOf(line: string): readonly [string, string] {
   return [name, value];
 }
 
-/** The body of a request from the fields that were edited. An emptied field removes its value. Throws a message for people. */
+/**
+ * Builds the request body for an item from the edited form fields. An emptied field becomes `null`, which removes the
+ * value. Invalid input throws an error to show to the user.
+ */
 export function changeOf(edited: Values, decimals: number): object {
   const change = ([name, text]: readonly [string, string]): readonly [string, unknown] => {
     if (name === "price") return ["priceMinor", amountOf(name, text, decimals)];
@@ -18,6 +21,7 @@ export function changeOf(edited: Values, decimals: number): object {
     if (name.startsWith("available")) return [name, new Date(text).toISOString()];
     return [name, name === "quantity" || name.startsWith("max") ? Number(text) : text];
   };
-  if (Object.keys(edited).length === 0) throw new Error("Nothing was edited.");
+  if (Object.keys(edited).length === 0)
+    throw new Error("There is nothing to save, because no field was changed.");
   return Object.fromEntries(Object.entries(edited).map(change));
 }

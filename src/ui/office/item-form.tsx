@@ -1,4 +1,4 @@
-/** The fields of items and products. */
+/** The form fields for editing items and products. */
 import type { JSX } from "preact";
 import { localTime } from "./days.ts";
 import { Field } from "./forms.tsx";

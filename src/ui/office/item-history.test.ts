@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { latestChanges, movedUnits } from "./item-history.ts";
 import { type Request, RequestRefusedError } from "./office.ts";
 
-test("the latest changes are found with few requests, also after a quiet time or a restore", async () => {
+test("an item's 50 latest changes are found in fewer than 65 feed requests, even if the item was long inactive or the market was restored", async () => {
   const resumed = 2e14;
   const run = (length: number, from: number) => Array.from({ length }, (_, i) => from + i + 1);
   const cases = [
@@ -35,7 +35,7 @@ test("the latest changes are found with few requests, also after a quiet time or
   }
 });
 
-test("a movement sums the lines and locations of one item", () => {
+test("the units that a change moved are summed over all of one item's lines and locations", () => {
   const stock = [
     { id: 1, quantity: -2, held: 2 },
     { id: 2, quantity: -5 },

@@ -1,4 +1,4 @@
-/** Reads the latest changes of an item from the feed. */
+/** Reads an item's most recent changes from the change feed (`GET /changes`). */
 import { formatInteger } from "../shared/format.ts";
 import { type Api, type Request, RequestRefusedError, withQuery } from "./office.ts";
 
@@ -17,19 +17,26 @@ export interface FeedChange {
   readonly refund?: { readonly refundMinor: number };
   readonly counted?: boolean;
   readonly transfer?: Api["Transfer"];
-  /** For a `change-carried` entry, the original change that a restore carried over. */
+  /**
+   * Set if `kind` is `change-carried`: the change as it was first made, before a restore copied it into the new
+   * history.
+   */
   readonly original?: Pick<FeedChange, "kind" | "order" | "returned" | "fulfillment" | "refund">;
 }
 
 export const asOriginal = (change: FeedChange): FeedChange => ({ ...change, ...change.original });
 
 const shownMax = 50;
-/** The first search window spans `positions` log positions. A window that needs more than `pages` pages is too wide. */
+/**
+ * Limits of the backward search through the change feed. The first range spans `positions` log positions, and grows or
+ * shrinks by the factor `growth`. A range that needs more than `pages` pages is shrunk. The search ends after
+ * `requests` requests.
+ */
 const searchLimits = { positions: 2_000, growth: 4, pages: 4, requests: 60 } as const;
 
 /**
- * The item's changes up to the position `end`, newest first. The feed reads only forwards, so this goes back window by
- * window. `isAll`: there are no older ones.
+ * Returns the item's most recent changes up to log position `end`, newest first. The change feed can only be read
+ * forwards, so this reads successively older ranges of positions. `isAll` is true if no older changes exist.
  */
 export async function latestChanges(
   request: Request,
@@ -37,7 +44,10 @@ export async function latestChanges(
   end: number,
 ): Promise<{ readonly changes: readonly FeedChange[]; readonly isAll: boolean }> {
   let requests = 0;
-  /** Returns `undefined` if the window is too wide. `from` is lower than requested if a restore has skipped that position. */
+  /**
+   * Reads the item's changes between two log positions. Returns `undefined` if that takes too many pages. The returned
+   * `from` is lower than `start` if `start` lies among the positions that a restore skipped.
+   */
   const readWindow = async (start: number, high: number) => {
     const found: FeedChange[] = [];
     let [from, after, pages] = [start, start, 0];
@@ -72,7 +82,7 @@ export async function latestChanges(
   return { changes: changes.slice(0, shownMax), isAll: high === 0 && changes.length <= shownMax };
 }
 
-/** A change may move an item in several lines, and at several locations. */
+/** Formats the signed number of units by which a change moved one item, summed over all lines and locations. */
 export function movedUnits(
   { stock }: Pick<FeedChange, "stock">,
   item: number,

@@ -1,4 +1,4 @@
-/** Lists all items, or the variants of one product with their shared terms. */
+/** Lists all items, or the variants of one product together with the product's purchase limits and sale dates. */
 import type { ComponentChildren, JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";

@@ -1,4 +1,6 @@
-/** One item: its stock at each location, its terms, and its latest movements. */
+/**
+ * The page of one item: its stock at each location, its purchase limits and sale dates, and its latest stock movements.
+ */
 import type { JSX } from "preact";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
@@ -18,7 +20,7 @@ type Stock = Api["LocationStock"];
 
 const refreshMs = 5_000;
 
-/** The item's own stock at each location. Empty if the item only uses the stock of other items. */
+/** The item's own stock at each location. Empty for a bundle that has no stock apart from its components. */
 function ownStocks({ locations, uses, ownQuantity, quantity, held, committed = 0 }: Item): readonly Stock[] {
   const own = uses === undefined ? quantity : ownQuantity;
   return locations ?? (own === undefined ? [] : [{ name: "default", quantity: own, held, committed }]);
@@ -103,7 +105,7 @@ function StockActions({ item }: { readonly item: Item }): JSX.Element {
 
 const missedOrdersShownMax = 50;
 
-/** Orders from before the item required shipping never appear under "To ship". */
+/** Lists the orders placed before the item was marked as requiring shipping, which the "To ship" screen omits. */
 function MissedOrders({ item }: { readonly item: Item }): JSX.Element | null {
   const filter = { uses: item.name, shippingMissed: "true" };
   const { data } = useList<Api["Order"]>(
@@ -219,7 +221,7 @@ export function ItemPage({ id }: { readonly id: string }): JSX.Element {
   const loaded = useRead<Item>(`items/${id}`, refreshMs);
   const item = loaded.data;
   const run = async ({ product = "", options = "" }: Values, edited: Values): Promise<string> => {
-    // The market takes a variant's product and its options only together.
+    // The API requires a variant's `product` and `options` together, so send both if either was edited.
     const variant = (edited.product ?? edited.options) !== undefined &&
       product !== "" && { product, options };
     const { data } = await request<Item>(

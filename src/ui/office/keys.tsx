@@ -1,4 +1,4 @@
-/** The screen that manages keys, and the access of callers without a key. */
+/** The screen that manages API keys, and sets what callers without an API key may do. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { ActionButton, Section } from "../shared/parts.tsx";
@@ -103,7 +103,7 @@ export function Keys(): JSX.Element {
   };
   const addChosen = async ({ name = "", ...values }: Values): Promise<string> => {
     const chosen = (Object.keys(scopes) as Scope[]).filter((scope) => values[scope]);
-    if (chosen.length === 0) throw new Error("Choose what the key may do.");
+    if (chosen.length === 0) throw new Error("The key has no permissions. Select at least one.");
     return await add({ name, scopes: chosen });
   };
   const resume = async ({ id, name }: Key): Promise<void> => {

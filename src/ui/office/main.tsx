@@ -1,6 +1,7 @@
 /**
- * Starts the back office, which front-ends serve at `/office`. Staff sign in with a key, which this tab keeps and sends
- * with each request, so the market decides what they may do. The URL's fragment selects the screen.
+ * The browser entry point of the back office, which front-ends serve at `/office`. Staff sign in with an API key. The
+ * tab stores the key and sends it with each request, so the market enforces permissions. The URL fragment selects the
+ * screen.
  */
 import { type ComponentChildren, type JSX, render, type TargetedEvent } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
@@ -13,12 +14,15 @@ import type { Addresses, Api } from "./office.ts";
 import { Await } from "./pieces.tsx";
 import { Sell, sellScreenAt, sellScreens } from "./sell.tsx";
 
-/** A proxy may put the market under a path of its own. */
+/** The API's base path. It is derived from the page's URL, because a reverse proxy may add a path prefix. */
 const base = location.pathname.replace(/(\/api)?(\/-)?\/office\/?$/, "/api/-/");
 const manual = base.replace("/api/-/", "/docs/back-office.md");
 const storageKey = `bazaar key for ${base}`;
 
-/** A new tab asks the open ones for the key, so that the key is neither in an address nor kept when all tabs are closed. */
+/**
+ * A new tab gets the API key from the open tabs over this channel. So the key is never in a URL, and is gone once all
+ * tabs close.
+ */
 const tabs = new BroadcastChannel(storageKey);
 type TabMessage = "ask" | { readonly secret: string | null };
 
@@ -89,7 +93,7 @@ function SignedIn({ secret, signOut }: { readonly secret: string; signOut(why: s
   }, []);
   const api = useMemo(() => marketApi(base, secret, (status) => status === 401 && signOut(keyRefused)), []);
   const loaded = useLoaded(secret, async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
-  // A private market serves no manual.
+  // Check whether the manual is reachable before linking to it: a private market does not serve it.
   const help = useLoaded("help", () => fetch(manual, { method: "HEAD", headers: { accept: "text/html" } }));
   const leave = (
     <button

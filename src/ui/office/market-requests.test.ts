@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { marketApi } from "./market-requests.ts";
 
-test("a proxy's error leaves the outcome of a change unknown", async (t) => {
+test("if a proxy answers a write request with its own error, the back office reports that the outcome is unknown", async (t) => {
   const statuses = [403, 408, 503];
   t.mock.method(globalThis, "fetch", async () => {
     const status = Number(statuses.pop());
@@ -13,7 +13,7 @@ test("a proxy's error leaves the outcome of a change unknown", async (t) => {
     await assert.rejects(request("POST", "orders/1/refund", {}), /not known whether this was done/);
 });
 
-test("a change keeps its idempotency key until its outcome is known, or the attempt ends", async (t) => {
+test("the back office retries a write with the same idempotency key until the outcome is known or the dialog closes", async (t) => {
   const answers = [undefined, 504, 503, 200, 409, 504, 504, 200];
   const keys: unknown[] = [];
   t.mock.method(globalThis, "fetch", async (_: string, { headers }: { headers: Record<string, string> }) => {

@@ -1,8 +1,10 @@
-/** Sends the API requests of the Sell area. */
+/** The HTTP client through which the back office screens call the market's API. */
 import { isBazaarError } from "../../client/bazaar-error.ts";
 import { type MarketApi, type Reply, RequestRefusedError } from "./office.ts";
 
-/** The request timeout, needed because a paused front-end accepts requests but never answers. File transfers may take longer. */
+/**
+ * A timeout is needed because a paused front-end accepts requests but never answers. File transfers have no timeout.
+ */
 const requestTimeoutMs = 15_000;
 
 function noAnswer(method: string, path: string, isFile: boolean): RequestRefusedError {
@@ -11,9 +13,12 @@ function noAnswer(method: string, path: string, isFile: boolean): RequestRefused
   return new RequestRefusedError({ reason: isFile ? "import-unknown" : "outcome-unknown", message: "" });
 }
 
-/** `base` is the URL of the market's `/api/-/`. `onRefusal` is called with every error that the market returns. */
+/**
+ * Creates the API client. `base` is the URL of the market's `/api/-/`. `onRefusal` gets the status of each error
+ * response.
+ */
 export function marketApi(base: string, secret: string, onRefusal?: (status: number) => void): MarketApi {
-  /** The idempotency keys of the current attempt, keyed by request. */
+  /** The idempotency keys of writes whose outcome is still unknown, by method, path and body. See `beginAttempt`. */
   let unsettled: Map<string, string> | undefined;
   const request = async <Data>(method: string, path: string, body?: object): Promise<Reply<Data>> => {
     const isFile = body instanceof Blob;
@@ -35,7 +40,8 @@ export function marketApi(base: string, secret: string, onRefusal?: (status: num
       .catch(() => {
         throw noAnswer(method, path, isFile);
       });
-    // A proxy may send an error of its own after it has forwarded the change.
+    // An error that is not Bazaar's comes from a proxy, which may already have forwarded the write: the outcome is
+    // unknown.
     if (method !== "GET" && !response.ok && !isBazaarError(answer?.error, response.status))
       throw noAnswer(method, path, isFile);
     if (response.status < 500 && response.status !== 429) keys?.delete(change);

@@ -1,4 +1,4 @@
-/** The dialog for an order that staff enter. It shows the amounts before it saves. */
+/** The dialog in which staff enter an order by hand. It shows the amounts for review before placing the order. */
 import type { JSX } from "preact";
 import type { Values } from "./form-values.ts";
 import { DialogButton, Field, type Review } from "./forms.tsx";

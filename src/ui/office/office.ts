@@ -1,6 +1,6 @@
 /**
- * The context and hooks for the screens of the Sell area. The screens use only the market's API, so they are the same
- * in the console of the market's machine and in the back office, where staff sign in with a key.
+ * The Preact context and hooks shared by the back office screens. The screens use only the market's HTTP API, so they
+ * work both in the operator's console (as its Sell area) and at `/office`, where staff sign in with an API key.
  */
 import { createContext } from "preact";
 import { useContext, useEffect, useRef } from "preact/hooks";
@@ -16,7 +16,7 @@ export type Scope = Api["Key"]["scopes"][number];
 export interface Reply<Data> {
   readonly data: Data;
   readonly next?: string | number;
-  /** The reply's `Bazaar-Position`. */
+  /** The log position from the reply's `Bazaar-Position` header. */
   readonly position: number;
 }
 
@@ -34,21 +34,24 @@ export class RequestRefusedError extends Error {
 }
 
 /**
- * `path` follows `/api/-/`. `body` is sent as JSON unless it is a `Blob`, and an exported table is returned as a
- * `Blob`. Rejects with `RequestRefusedError`.
+ * Sends an API request. `path` is relative to `/api/-/`. `body` is sent as JSON unless it is a `Blob`. A CSV export is
+ * returned as a `Blob`. Rejects with `RequestRefusedError`.
  */
 export type Request = <Data>(method: string, path: string, body?: object) => Promise<Reply<Data>>;
 
 export interface MarketApi {
   readonly request: Request;
   /**
-   * Until the returned function is called, a change whose outcome is unknown keeps its idempotency key, so that a retry
-   * cannot apply it twice. Afterwards the same request is a new change.
+   * Makes retries safe while a dialog is open: a write whose outcome is unknown is repeated with the same idempotency
+   * key, so it cannot be applied twice. After the returned function is called, an identical request counts as a new
+   * write.
    */
   beginAttempt(): () => void;
 }
 
-/** Converts places to URLs. A place is a path with a query, such as `/orders?customer=ann`. */
+/**
+ * Links to and navigates between back office screens. A `place` is a path with a query, such as `/orders?customer=ann`.
+ */
 export interface Addresses {
   href(place: string): string;
   go(place: string): void;
@@ -59,7 +62,7 @@ export interface Addresses {
 export interface Office extends Addresses, MarketApi {
   readonly caller: Api["Caller"];
   readonly query: URLSearchParams;
-  /** Counts the changes that this page has made. */
+  /** The number of changes made from this page. Data hooks reload whenever it increases. */
   readonly changes: number;
   may(...scopes: readonly Scope[]): boolean;
   /** Shows a success message, and reloads all displayed data. */
@@ -81,7 +84,7 @@ export function withQuery(
   return query === "" ? path : `${path}?${query}`;
 }
 
-/** Loads data with `useLoaded`, and reloads it after each change that this page makes. */
+/** Like `useLoaded`, but also reloads the data whenever the user changes something from this page. */
 export function useReloadedOnChange<Data>(
   key: string,
   load: () => Promise<Data>,
@@ -110,8 +113,9 @@ export interface Rows<Row> {
 const requestsMax = 20;
 
 /**
- * Loads at least `wanted` rows of a list, if it has them: a page may be short although more follow. `pathOf` receives
- * the previous page's `next` cursor.
+ * Loads pages of a list until it has `wanted` rows or the list ends. One request may not suffice, because the API can
+ * return a short page even if more rows follow. `pathOf` builds each request's path from the previous page's `next`
+ * cursor.
  */
 export function useList<Row>(
   pathOf: (next?: string | number) => string,

@@ -1,4 +1,4 @@
-/** Orders, newest first, and the search for them. */
+/** The back office's order list, newest first, with its search form. */
 import type { JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
 import { formatDateTime, formatShortDay, periodOf } from "./days.ts";
@@ -35,7 +35,7 @@ export function linesText({ lines }: Pick<Order, "lines">): string {
   );
 }
 
-/** What was paid and not refunded. */
+/** The amount paid for the order minus all refunds, in the currency's smallest unit. */
 export const netPayment = ({ totalMinor, grandTotalMinor = totalMinor, refundedMinor = 0 }: Order): number =>
   grandTotalMinor - refundedMinor;
 

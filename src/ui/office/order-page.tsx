@@ -1,4 +1,4 @@
-/** One order: its lines, its history, and what can be done with it. */
+/** The page of one order: its lines, its history, and actions such as return, exchange, refund and cancel. */
 import type { JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
@@ -35,7 +35,9 @@ const refreshMs = 5_000;
 const linesOf = (order: Order): readonly Line[] =>
   order.lines.map((each, line) => ({ ...each, line, returned: returnedUnitsOf(order, line) }));
 
-/** What the customer gets back for this change. */
+/**
+ * The amount to refund for one event in the order's history, in minor units. Undefined if the event refunds nothing.
+ */
 function refundMinor(order: Order, { kind, returned, refund }: FeedChange): number | undefined {
   if (kind === "order-cancelled") return order.refundMinor;
   if (returned?.exchangedFor !== undefined) return undefined;
@@ -48,7 +50,9 @@ function refundMinor(order: Order, { kind, returned, refund }: FeedChange): numb
   );
 }
 
-/** What a line takes from the stock, such as “from north (1)”, or for a bundle “2 × Tea; 1 × Cup from south (1)”. */
+/**
+ * Describes where an order line's units came from: “from north (1)”, or for a bundle “2 × Tea; 1 × Cup from south (1)”.
+ */
 function sourcesOf({ from, uses = [], quantity: ordered }: Line): string {
   const places = (sources: Line["from"]): string =>
     sources?.length
@@ -82,7 +86,7 @@ function Notes({ order: { number, metadata = {} } }: { readonly order: Order }):
     const changes = entries.flatMap(([key], i) =>
       `key-${i}` in edited ? [[key, edited[`key-${i}`] || null]] : [],
     );
-    if (changes.length === 0) throw new Error("Nothing was edited.");
+    if (changes.length === 0) throw new Error("There is nothing to save, because no note was changed.");
     await request("PATCH", `orders/${number}`, { metadata: Object.fromEntries(changes) });
     return "The notes are saved.";
   };

@@ -1,4 +1,4 @@
-/** Small components that the screens of the Sell area share. */
+/** Small components that the back office screens share. */
 import type { ComponentChildren, JSX } from "preact";
 import type { Loaded } from "../shared/market-data.ts";
 import { ActionButton, Empty, StaleDataWarning, Table } from "../shared/parts.tsx";
@@ -18,7 +18,7 @@ export function Link(props: {
   );
 }
 
-/** An email address that is too long for its cell breaks before the `@`. */
+/** Allows a line break before the `@`, so that a long email address fits into a table cell. */
 const withEmailBreak = (text: string): ComponentChildren =>
   text.split(/(?=@)/).map((part, i) => (
     <>
@@ -34,7 +34,7 @@ export const itemLink = ({ id, name }: { readonly id: number; readonly name: str
   <Link to={`/items/${id}`}>{name}</Link>
 );
 
-/** Renders loaded data with the function that is its child. Until then it shows that the data is loading, or why loading failed. */
+/** Shows a loading indicator or the load error until data arrives, and then renders `children(data)`. */
 export function Await<Data>(props: {
   readonly loaded: Loaded<Data>;
   readonly children?: (data: Data) => ComponentChildren;
@@ -65,12 +65,18 @@ export function Await<Data>(props: {
   );
 }
 
-/** A table column. The class `number` right-aligns it, and `extra` hides it on a phone. */
+/**
+ * A column of a table, or `false` to omit it. `kind` is a CSS class: `number` right-aligns, and `extra` hides it on
+ * phones.
+ */
 export type Column<Row> =
   | readonly [title: string, cell: (row: Row) => ComponentChildren, kind?: string]
   | false;
 
-/** The first column names the row. `keyOf` keeps an open dialog with its row while rows come and go. */
+/**
+ * Renders rows as a table whose first column is the row header. Pass `keyOf` if rows contain dialogs, so that an open
+ * dialog stays attached to the right row when a refresh adds or removes rows.
+ */
 export function List<Row>(props: {
   readonly label: string;
   readonly rows: readonly Row[];
@@ -103,7 +109,9 @@ export function List<Row>(props: {
   );
 }
 
-/** Links between the pages of a list. `cursor` names the URL parameter that carries the list's `next`. */
+/**
+ * "First page" and "Next page" links for a list. `cursor` is the name of the URL parameter that holds the page cursor.
+ */
 export function Pager(
   props: Pick<Rows<unknown>, "next"> & { readonly path: string; readonly cursor: string },
 ): JSX.Element {
@@ -121,7 +129,10 @@ export function Pager(
 
 export type Pairs = readonly (readonly [name: string, value: ComponentChildren])[];
 
-/** Names with their values. Pairs without a value are left out. `figures` shows them large, side by side. */
+/**
+ * Renders name-value pairs as a `<dl>`, omitting empty values. The kind `figures` shows the values large and side by
+ * side.
+ */
 export function DescriptionList({
   kind,
   pairs,
@@ -176,7 +187,7 @@ export function actorText(by: Api["Actor"] | undefined): string {
   return by.buyer === undefined ? ({ local: "this machine" }[by.key] ?? by.key) : `the buyer ${by.buyer}`;
 }
 
-/** A button that downloads a table. `path` is the table's path in the API. */
+/** A button that downloads a CSV export from the API at `path`, and saves it under the name `file`. */
 export function ExportButton(props: {
   readonly label: string;
   readonly file: string;

@@ -1,4 +1,4 @@
-/** The fields and the summary that a manual order and an exchange share. */
+/** The form fields and the price summary that the dialogs for manual orders and for exchanges share. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { sum } from "../../market/changes/line-shares.ts";
@@ -77,7 +77,7 @@ export async function readLines(request: Request, values: Values): Promise<reado
     const { id, name, priceMinor, product } = await readItem(request, typed);
     lines.push({ id, name, priceMinor, product, quantity: units });
   }
-  if (lines.length === 0) throw new Error("Name at least one item.");
+  if (lines.length === 0) throw new Error("The list of items is empty. Enter at least one item's name.");
   return lines;
 }
 
@@ -87,7 +87,9 @@ export const totalOf = ({ lines, adjustments }: Purchase): number =>
     ...adjustments.map(({ included, amountMinor }) => (included ? 0 : amountMinor)),
   ]);
 
-/** The market refuses this body if a price has risen since it was shown. */
+/**
+ * Builds the order's request body. `maxPriceMinor` makes the market refuse it if a price has risen since the review.
+ */
 export const bodyOf = ({ lines, adjustments }: Purchase, { customer }: Values) => ({
   lines: lines.map(({ id, quantity, priceMinor }) => ({ id, quantity, maxPriceMinor: priceMinor })),
   adjustments,
@@ -96,7 +98,7 @@ export const bodyOf = ({ lines, adjustments }: Purchase, { customer }: Values) =
 
 type Row = readonly [text: string, amountMinor: number];
 
-/** `ending`: the rows below the lines and adjustments. */
+/** A table of a purchase's lines and adjustments. `ending` has extra rows for the bottom, such as the total. */
 export function PurchaseSummary({
   lines,
   adjustments,

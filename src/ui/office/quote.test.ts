@@ -17,14 +17,14 @@ const vat = (rate: number, amountMinor: number, line?: number): Adjustment => ({
 const code = (amountMinor: number): Adjustment => ({ kind: "discount", label: "TEN", amountMinor, line: 0 });
 const shipping = (amountMinor: number): Adjustment => ({ kind: "shipping", amountMinor });
 
-/** Exchanges the whole order. */
+/** Computes the adjustments (discounts, taxes, shipping) for exchanging all of the `old` lines for `lines`. */
 function exchange(old: QuotedLine[], adjustments: Adjustment[], lines: QuotedLine[], values: Values = {}) {
   const order = { lines: old, details: { adjustments } };
   const returned = old.map((each, line) => valueReturnedLine(order, { ...each, line, before: 0 }));
   return adjustmentsOf(lines, values, 2, carryOverAdjustments(order, returned, lines));
 }
 
-test("a manual order can have two included tax rates, each computed on its own discounted items", () => {
+test("a manual order can have two tax-inclusive rates, each computed on the discounted prices of the items it applies to", () => {
   const values = {
     ...{ shipping: "5,95", discount: "10%" },
     ...{ "tax-0": "19 %", "label-0": "VAT 19", "included-0": "on", "taxed-0": "shirt m\nShipping" },
@@ -37,7 +37,7 @@ test("a manual order can have two included tax rates, each computed on its own d
     vat(19, 95),
     vat(7, 63, 1),
   ]);
-  assert.throws(() => adjustmentsOf([shirt], values, 2), /A tax is for “Book”/);
+  assert.throws(() => adjustmentsOf([shirt], values, 2), /A tax lists “Book”/);
   assert.throws(
     () => adjustmentsOf([shirt], { "tax-0": "", "label-0": "VAT" }, 2),
     /Give each tax an amount/,
@@ -47,7 +47,7 @@ test("a manual order can have two included tax rates, each computed on its own d
   ]);
 });
 
-test("two taxes apply to one item only if the input is unambiguous", () => {
+test("a manual order is refused if it is unclear whether two taxes on one item should add up or replace each other", () => {
   const amounts = (values: Values) =>
     adjustmentsOf([shirt, book], { "tax-0": "19%", "tax-1": "7%", ...values }, 2).map(
       ({ amountMinor }) => amountMinor,
@@ -55,8 +55,8 @@ test("two taxes apply to one item only if the input is unambiguous", () => {
   const included = { "included-0": "on", "included-1": "on" };
   const bothOnBook = { "taxed-0": "Book", "taxed-1": "Book" };
   assert.throws(() => amounts({ "taxed-1": "Book" }), /“Book” would be taxed twice/);
-  assert.throws(() => amounts(included), /“Shirt M” would include two rates/);
-  assert.throws(() => amounts({ ...included, ...bothOnBook }), /“Book” would include two rates/);
+  assert.throws(() => amounts(included), /“Shirt M” would include two tax rates/);
+  assert.throws(() => amounts({ ...included, ...bothOnBook }), /“Book” would include two tax rates/);
   assert.deepEqual(amounts({}), [2_261, 203, 833, 75]);
   assert.deepEqual(amounts(bothOnBook), [203, 75]);
   assert.deepEqual(amounts({ ...included, ...bothOnBook, "tax-0": "0.50", "tax-1": "0.40" }), [50, 40]);

@@ -1,4 +1,7 @@
-/** Computes the amounts of an order that staff enter. Every tax gets its line, so that a later return refunds it exactly. */
+/**
+ * Computes the shipping, discounts and taxes of an order that staff enter by hand. Each tax is recorded per order line,
+ * so that a later return refunds exactly the tax of the returned units.
+ */
 import { splitByWeight, sum } from "../../market/changes/line-shares.ts";
 import { parseMinorUnits } from "../shared/format.ts";
 import type { Api } from "../shared/market-data.ts";
@@ -14,11 +17,11 @@ export interface QuotedLine {
   readonly product?: string | undefined;
 }
 
-/** A line or the shipping, as something that can be taxed. */
+/** Something that can be taxed: an order line or the shipping charge. */
 export interface TaxBase {
   readonly name: string;
   readonly target: Pick<Adjustment, "line" | "of">;
-  /** The value after discounts. */
+  /** The taxable amount after discounts, in the currency's smallest unit. */
   readonly valueMinor: number;
 }
 
@@ -37,7 +40,7 @@ export function scaleAmount(amount: number, numerator: number, denominator: numb
   return by === 0n ? 0 : Number((2n * BigInt(amount) * BigInt(numerator) + by) / (2n * by));
 }
 
-/** Computes a tax from the bases' total value, and divides it among them. */
+/** Computes one tax on the total of all `bases`, and splits it among them in proportion to their values. */
 export function taxOn(
   bases: readonly TaxBase[],
   { label, included }: { readonly label?: string | undefined; readonly included: boolean },
@@ -52,7 +55,10 @@ export function taxOn(
 /** Rates are counted in millionths, which is four decimals of a percentage. */
 const rateDenominator = 1_000_000;
 
-/** Reads an amount, or a percentage such as “8,875 %”. `isIncluded`: the value already contains the amount. */
+/**
+ * Parses a fixed amount, or a percentage such as “8,875 %”, into a function that computes the amount for a given value.
+ * Set `isIncluded` for a tax that the value already contains, such as VAT in a gross price.
+ */
 function amountOrRate(
   what: string,
   text: string,
@@ -62,7 +68,7 @@ function amountOrRate(
   if (!text.endsWith("%")) return () => amountOf(what, text, decimals);
   const rate = parseMinorUnits(text.slice(0, -1).trim(), 4);
   if (rate === undefined || rate > rateDenominator)
-    throw new Error(`Write the ${what} as a percentage up to 100, such as 19%.`);
+    throw new Error(`The ${what} is not a valid percentage. Enter one from 0 to 100, such as 19%.`);
   return (value) => scaleAmount(value, rate, isIncluded ? rateDenominator + rate : rateDenominator);
 }
 
@@ -71,14 +77,14 @@ function findTaxBases(bases: readonly TaxBase[], names: readonly string[]): read
     const named = bases.filter((base) => base.name.toLowerCase() === name.toLowerCase());
     if (named.length > 0) return named;
     throw new Error(
-      `A tax is for “${name}”, but this order has only ${bases.map((base) => `“${base.name}”`).join(", ")}.`,
+      `A tax lists “${name}” under “only for”, but this order has only ${bases.map((base) => `“${base.name}”`).join(", ")}.`,
     );
   });
   return names.length === 0 ? bases : [...new Set(found)];
 }
 
 interface TaxRow {
-  /** An amount or a rate. */
+  /** What the user typed as the tax: a fixed amount or a percentage. */
   readonly text: string;
   readonly label: string | undefined;
   readonly included: boolean;
@@ -91,13 +97,17 @@ function taxRows(values: Values): readonly TaxRow[] {
     const [text, label, included, names] = ["tax", "label", "included", "taxed"].map(
       (field) => values[`${field}-${row}`],
     );
-    if (!text && (label || names)) throw new Error("Give each tax an amount, or a rate such as 19%.");
+    if (!text && (label || names))
+      throw new Error("One of the taxes has no amount. Give each tax an amount, or a rate such as 19%.");
     if (text) rows.push({ text, label, included: Boolean(included), names: linesOf(names) });
   }
   return rows;
 }
 
-/** A reduced rate of VAT replaces the standard rate, but a city's tax adds to the state's. Throws if the rows could mean either. */
+/**
+ * Throws if two taxes apply to one item and the user's intent is unclear. One tax might replace the other (as a reduced
+ * VAT rate does), or add to it (as a city tax adds to a state tax).
+ */
 function refuseUnclearOverlap(bases: readonly TaxBase[], rows: readonly TaxRow[]): void {
   const general = rows.find(({ names }) => names.length === 0);
   const [named] = rows.flatMap(({ names }) => names);
@@ -111,7 +121,7 @@ function refuseUnclearOverlap(bases: readonly TaxBase[], rows: readonly TaxRow[]
   const repeated = rated.find((base, i) => rated.indexOf(base) < i);
   if (repeated)
     throw new Error(
-      `The price of “${repeated.name}” would include two rates. List each rate's own items under “only for”, or enter these taxes as amounts.`,
+      `The price of “${repeated.name}” would include two tax rates at once. Under “only for”, list different items for each rate, or enter these taxes as amounts.`,
     );
 }
 
@@ -123,7 +133,10 @@ function typedTaxes(bases: readonly TaxBase[], values: Values, decimals: number)
   );
 }
 
-/** A typed discount adds to the carried ones, and typed taxes replace them. Throws a message for people. */
+/**
+ * Computes an order's shipping, discounts and taxes from the form. In an exchange, an entered discount adds to the
+ * `carried` discounts, and entered taxes replace the carried taxes. Invalid input throws an error to show to the user.
+ */
 export function adjustmentsOf(
   lines: readonly QuotedLine[],
   values: Values,

@@ -1,4 +1,7 @@
-/** An order's refunds: the dialog for one without goods, and the list of all, where each can be reversed. */
+/**
+ * The dialog that records a refund without returned goods, and the list of an order's refunds with buttons to reverse
+ * them.
+ */
 import type { JSX } from "preact";
 import type { TaxName } from "../../market/changes/payment-parts.ts";
 import { Section } from "../shared/parts.tsx";
@@ -16,7 +19,7 @@ type OrderProps = { readonly order: Order };
 export const taxText = ({ label = "Tax", included }: TaxName): string =>
   included ? `${label}, included` : label;
 
-/** The possible purposes of a refund, each with the fields that its request needs. */
+/** Lists what a refund can apply to (whole order, shipping, fee, goods or one line), each with its request fields. */
 function purposesOf({
   lines,
   adjustments = [],

@@ -1,4 +1,4 @@
-/** The dialog that takes units back, and the fields that it shares with an exchange. */
+/** The dialog that records a customer's return. The exchange dialog reuses its form fields. */
 import type { JSX } from "preact";
 import { formatInteger, plural } from "../shared/format.ts";
 import { amountOf, noteOf, type Values } from "./form-values.ts";
@@ -9,7 +9,10 @@ import { returnedUnitsOf } from "./order-list.tsx";
 type Order = Api["Order"];
 type OrderProps = { readonly order: Order };
 
-/** The units that the buyer still has. A line with shipped and unshipped units appears twice. */
+/**
+ * The order's lines with the number of units not yet returned. A partly shipped line is split into shipped and
+ * unshipped.
+ */
 function returnableLines(order: Order) {
   return order.lines
     .flatMap(({ name, quantity, fulfilled = 0, unfulfilled = 0 }, line) =>
@@ -60,9 +63,12 @@ export function returnOf(order: Order, values: Values) {
   const lines = returnableLines(order)
     .map(({ line, fulfilled }, i) => ({ line, fulfilled, quantity: Number(values[`line-${i}`]) }))
     .filter(({ quantity }) => quantity > 0);
-  if (lines.length === 0) throw new Error("Say how many units come back.");
+  if (lines.length === 0)
+    throw new Error("No units are selected. Enter how many units the customer returns.");
   if (new Set(lines.map(({ line }) => line)).size < lines.length)
-    throw new Error("Return an item's fulfilled and unfulfilled units one after the other.");
+    throw new Error(
+      "One return cannot contain both fulfilled and unfulfilled units of the same item. Record them as two returns.",
+    );
   const { place = "" } = values;
   const where = place === "none" ? { restock: false } : place && { location: place.slice("at ".length) };
   return { lines, ...where, ...noteOf(values) };

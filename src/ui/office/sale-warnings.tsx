@@ -3,10 +3,16 @@ import { useOffice, useReloadedOnChange, withQuery } from "./office.ts";
 
 type Warning = Readonly<Record<"kind" | "name" | "title" | "meaning" | "advice", string>>;
 
-/** The warnings are reloaded this often, because a running sale can become slow as its sizes sell out. */
+/**
+ * Warnings are reloaded periodically, because a running sale may start to admit buyers slowly once some variants sell
+ * out.
+ */
 const refreshMs = 10_000;
 
-/** Warnings about bundles and sales. `item`: an item's id. `sale`: leaves out the warnings about other sales. */
+/**
+ * Shows the market's warnings about bundles and sales, optionally limited to one `item` (by id) or one `sale` (by
+ * name).
+ */
 export function SaleWarnings({
   item,
   sale,

@@ -37,7 +37,9 @@ function useItems(items: readonly string[], products: readonly string[], everyMs
   return useReloadedOnChange(paths.join(), load, everyMs);
 }
 
-/** The items' limit is proposed as the units per buyer, until the user types a number. */
+/**
+ * The fields for a new sale's items and products. "Units per buyer" defaults to the highest purchase limit among them.
+ */
 function GoodsFields({ item, product }: Required<SaleTarget>): JSX.Element {
   const [items, setItems] = useState(item);
   const [products, setProducts] = useState(product);
@@ -95,7 +97,8 @@ export function NewSale({ item, product }: SaleTarget): JSX.Element | null {
   const run = async (values: Values): Promise<string> => {
     const { name, opensAt, seconds } = values;
     const [items, products] = [linesOf(values.items), linesOf(values.products)];
-    if (items.length + products.length === 0) throw new Error("Name at least one item or product.");
+    if (items.length + products.length === 0)
+      throw new Error("The sale has nothing to sell. Enter at least one item or product.");
     await request("POST", "sales", {
       ...{ name, admissionSeconds: Number(seconds) },
       ...(items.length > 0 && { items }),
@@ -176,9 +179,9 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
     return `The sale ${name} is ${data.status}.`;
   };
   const reschedule = async ({ opensAt = "" }: Values): Promise<string> => {
-    // The market would open the sale at once, which cannot be undone.
+    // With a time in the past, the market would open the sale at once, which cannot be undone.
     if (new Date(opensAt).getTime() < Date.now())
-      throw new Error("This time has passed. Choose a later one.");
+      throw new Error("The opening time is in the past. Choose a later time.");
     const { data } = await request<Sale>("PATCH", path, { opensAt: new Date(opensAt).toISOString() });
     return `The opening of ${name} is moved to ${formatDateTime(data.opensAt)}.`;
   };

@@ -1,4 +1,4 @@
-/** One search for orders and items. */
+/** The back office's global search box and its results screen, which find both orders and items. */
 import type { JSX, TargetedEvent } from "preact";
 import { Section } from "../shared/parts.tsx";
 import { valuesOf } from "./form-values.ts";
@@ -29,7 +29,10 @@ export function SearchBox(): JSX.Element {
   );
 }
 
-/** Merges the rows that the requests find, without duplicates. A malformed query, such as an invalid SKU, finds none. */
+/**
+ * Requests all `paths`, and merges the results without duplicates. A "not found" or "malformed" error counts as no
+ * results.
+ */
 function useSearchResults<Row>(paths: readonly string[], keyOf: (row: Row) => number) {
   const { request } = useOffice();
   const find = (path: string): Promise<readonly Row[]> =>

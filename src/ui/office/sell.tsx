@@ -1,4 +1,6 @@
-/** The Sell area. It selects the screens that a caller may see, and routes a URL to its screen. */
+/**
+ * The root component of the back office (the console's Sell area). It routes a URL to a screen that the user may see.
+ */
 import type { FunctionComponent, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Empty } from "../shared/parts.tsx";
@@ -29,7 +31,10 @@ import { Webhooks } from "./webhooks.tsx";
 interface SellScreen {
   readonly path: string;
   readonly title: string;
-  /** The caller needs one of these scopes to see the screen. This only avoids errors: the market checks every request. */
+  /**
+   * The screen is shown if the API key has one of these scopes. This is only a convenience: the market enforces the
+   * scopes.
+   */
   readonly scopes: readonly Scope[];
   readonly Page: FunctionComponent;
   readonly DetailPage?: FunctionComponent<{ readonly id: string }>;
@@ -51,7 +56,7 @@ const screens: readonly SellScreen[] = [
   { path: "/webhooks", title: "Webhooks", scopes: ["admin"], Page: Webhooks },
 ];
 
-/** Only the search box leads to this screen. */
+/** The search results screen is not in the navigation menu. It is reached only through the search box. */
 const searchResultsScreen: SellScreen = { path: "/search", title: "Search", scopes: anyScope, Page: Search };
 
 const messageMs = { here: 10_000, elsewhere: 3_000 } as const;
@@ -62,7 +67,10 @@ const allows = (has: readonly Scope[], needed: readonly Scope[]): boolean =>
 export const sellScreens = (scopes: readonly Scope[]): readonly SellScreen[] =>
   screens.filter((each) => allows(scopes, each.scopes));
 
-/** `screen` is undefined if there is none at this place that the caller may see. */
+/**
+ * Finds the screen for a path such as `/orders/7`. `screen` is undefined if it does not exist or `scopes` do not allow
+ * it.
+ */
 export function sellScreenAt(
   place: string,
   scopes: readonly Scope[],
@@ -84,7 +92,7 @@ export function Sell(props: {
   const { place, caller, addresses, api } = props;
   const { currency, decimals, scopes } = caller;
   const [{ changes, message }, setLatest] = useState({ changes: 0, message: "" });
-  // A change may itself lead to another screen, so its message stays there for a moment.
+  // Keep a success message visible briefly after navigating, because saving a change often opens another screen.
   const shownAt = useRef({ changes, place });
   if (shownAt.current.changes !== changes) shownAt.current = { changes, place };
   useEffect(() => {

@@ -1,4 +1,4 @@
-/** The fulfillments of one order. */
+/** The section of an order's page that lists its fulfillments (parcels), and lets staff add, edit and cancel them. */
 import type { JSX } from "preact";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
@@ -12,7 +12,10 @@ type Order = Pick<Api["PackingOrder"], "number" | "lines" | "fulfillments">;
 export const unshippedLines = ({ lines }: Order) =>
   lines.flatMap((each, line) => (each.unfulfilled ? { ...each, line, quantity: each.unfulfilled } : []));
 
-/** Asks from which location a parcel ships, if the market has several locations. `unnamed`: the text of the empty choice. */
+/**
+ * Returns a "Shipped from" drop-down, or `false` if the market has only one location. `unnamed` labels the default
+ * option.
+ */
 export function useLocationField(unnamed: string): JSX.Element | false {
   const { data = [] } = useRead<readonly Api["Location"][]>("locations");
   const options = data.map(({ name }) => [name, name] as const);
@@ -30,7 +33,7 @@ export function Fulfillments({ order }: { readonly order: Order }): JSX.Element 
     const lines = open
       .map(({ line }) => ({ line, quantity: Number(values[`line-${line}`]) }))
       .filter(({ quantity }) => quantity > 0);
-    if (lines.length === 0) throw new Error("Say how many units are in the parcel.");
+    if (lines.length === 0) throw new Error("The parcel is empty. Enter how many units it contains.");
     await request("POST", path, { lines, ...(tracking && { tracking }), ...(location && { location }) });
     return "The units are fulfilled.";
   };

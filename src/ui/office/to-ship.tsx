@@ -1,4 +1,7 @@
-/** The packers' screens: the orders that are still to ship with their pick list, and one such order. They show no amounts. */
+/**
+ * The screens for warehouse staff: the unshipped orders with a pick list, and the parcels of one order. Neither shows
+ * prices.
+ */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { formatInteger, plural } from "../shared/format.ts";
@@ -29,7 +32,7 @@ const contents = (order: Order): ComponentChildren => [
   order.fullyRefunded && <small>{refundedMark}</small>,
 ];
 
-/** The location at which the pick list has all parts of the order, if there is one. */
+/** The stock location of the order's units if they are all at the same one. Otherwise undefined. */
 const locationOf = ({ parts }: Order): string | undefined =>
   parts.every(({ location }) => location === parts[0]?.location) ? parts[0]?.location : undefined;
 
@@ -99,7 +102,7 @@ function OpenOrders(): JSX.Element {
   const paid = rows.filter(({ fullyRefunded }) => !fullyRefunded);
   const selected = rows.filter(({ number }) => numbers.includes(number));
   const picked = selected.length === 0 ? paid : selected;
-  // Another try continues with the order that failed.
+  // Orders are removed from this set as they are fulfilled, so that a retry resumes with the order that failed.
   const left = new Set(selected);
   const run = async (values: Values): Promise<string> => {
     for (const order of left) {
@@ -107,7 +110,9 @@ function OpenOrders(): JSX.Element {
       const location = values.location === "" ? locationOf(order) : values.location;
       await request("POST", `to-ship/${order.number}/fulfillments`, { lines, location }).catch(
         ({ message }: Error) => {
-          throw new Error(`${plural(left.size, "order")} left, beginning with #${order.number}: ${message}`);
+          throw new Error(
+            `Fulfilling order #${order.number} failed, which leaves ${plural(left.size, "order")} to do. ${message}`,
+          );
         },
       );
       left.delete(order);

@@ -1,4 +1,4 @@
-/** Takes a table of order numbers and tracking texts, and shows what it would ship before it does. */
+/** Imports a spreadsheet of order numbers and tracking numbers, and marks those orders as shipped after a preview. */
 import type { JSX, TargetedEvent } from "preact";
 import { useState } from "preact/hooks";
 import { plural } from "../shared/format.ts";
@@ -19,7 +19,7 @@ export function TrackingImport(): JSX.Element {
   };
   const onChange = ({ currentTarget: input }: TargetedEvent<HTMLInputElement>): void => {
     const file = input.files?.[0];
-    // Browsers report no change if the same file is chosen again after an edit.
+    // Clear the input, or else the browser would fire no `change` event when the user picks the same file again.
     input.value = "";
     setLatest(undefined);
     setFailure("");

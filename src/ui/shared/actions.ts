@@ -1,11 +1,14 @@
-/** The actions that screens can request. The console's server carries them out. A recording supports none. */
+/**
+ * The actions available to the console's screens. The console's server performs them. A saved recording rejects them
+ * all.
+ */
 import type { FaultRequest } from "../model/faults.ts";
 
 export interface MarketReply {
   readonly status: number;
   /** Parsed JSON. */
   readonly body: unknown;
-  /** The log position of the answer. */
+  /** The log position from the reply's `Bazaar-Position` header. */
   readonly position: number | undefined;
   readonly tookMs: number;
 }
@@ -15,10 +18,14 @@ export interface Actions {
   go(path: string): void;
   /** Injects or ends a fault, and resolves to a description of the result. Rejects with a message for the user. */
   fault(request: FaultRequest): Promise<string>;
-  /** A request to the market's API. `path` follows `/api/`; `body` is sent as JSON. */
+  /** Sends a request to the market's API. `path` is relative to `/api/`, and `body` is sent as JSON. */
   market(method: string, path: string, body?: unknown): Promise<MarketReply>;
-  /** Sends any other request to the console's server. Rejects with a message for the user. */
+  /**
+   * Calls one of the console server's own endpoints, such as `recording`. Rejects with an error to show to the user.
+   */
   ask(path: string, body?: unknown): Promise<unknown>;
-  /** Asks once in each tab before anything simulated buys. Throws a message for the user if they refuse. */
+  /**
+   * Asks the user, once per tab, to confirm that simulated buyers may place real orders. Throws if the user declines.
+   */
   confirmSimulation(): void;
 }

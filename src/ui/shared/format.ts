@@ -1,6 +1,6 @@
-/** Numbers and times as the page writes them. */
+/** Formats and parses numbers, times and prices for the console and the back office. */
 
-/** Local time of day. */
+/** Formats a Unix time in milliseconds as the local time of day, such as `14:05:09.123`. */
 export function timeOfDay(at: number, withMilliseconds = true): string {
   const date = new Date(at);
   const seconds = date.toTimeString().slice(0, 8);
@@ -23,8 +23,8 @@ export const plural = (count: number, one: string, many = `${one}s`): string =>
   `${formatInteger(count)} ${count === 1 ? one : many}`;
 
 /**
- * Parses a typed price, with a decimal point or comma, into minor units. Returns `undefined` if it is invalid for this
- * many decimals.
+ * Parses a typed price such as `9.50` or `9,50` into the currency's smallest unit. Returns `undefined` if the text is
+ * not a number, or has more than `decimals` decimal places.
  */
 export function parseMinorUnits(text: string, decimals: number): number | undefined {
   const [, units, fraction = ""] = /^(\d+)(?:[.,](\d+))?$/.exec(text.trim()) ?? [];

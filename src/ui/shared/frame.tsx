@@ -10,7 +10,7 @@ export interface Area {
 export function Frame(props: {
   readonly market: string;
   readonly areas: readonly Area[];
-  /** The rest of the header. */
+  /** Content shown in the header after the market's name, such as its health or the sign-out button. */
   readonly status: ComponentChildren;
   readonly children?: ComponentChildren;
 }): JSX.Element {
@@ -55,13 +55,17 @@ export function Frame(props: {
   );
 }
 
-/** The fragment of the address is in use, so the link must not change it. */
+/**
+ * Moves the focus without following the `#main` link, because the URL fragment holds the token or the current screen.
+ */
 function skipToContent(event: MouseEvent): void {
   event.preventDefault();
   document.getElementById("main")?.focus();
 }
 
-/** Call this when another screen is shown. */
+/**
+ * Scrolls to the top and focuses the main content, as a page load would. Call it after navigating to another screen.
+ */
 export function startAtTop(): void {
   scrollTo(0, 0);
   document.getElementById("main")?.focus({ preventScroll: true });

@@ -1,4 +1,4 @@
-/** What the market's API returns, and how screens load it. */
+/** Types of the market API's responses, and helpers with which screens load them. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { components } from "../../client/api.generated.ts";
 import { type ApiError, plainMessage } from "../model/plain-message.ts";
@@ -9,13 +9,16 @@ export type Item = Api["Item"];
 export type Hold = Api["Hold"];
 export type Order = Api["Order"];
 
-/** Whether `quantity` is the item's own stock at `default`, which is what a change without a location concerns. */
+/**
+ * Whether the item is not a bundle and keeps all its stock at the default location, so that a simple `delta` can adjust
+ * it.
+ */
 export const hasOneStock = ({ uses, locations }: Item): boolean => (uses ?? locations) === undefined;
 
 export const money = (amount: number, currency: string): string =>
   new Intl.NumberFormat("en", { style: "currency", currency }).format(amount);
 
-/** The `data` of a reply. Throws an `Error` with the market's message if it is an error. */
+/** Returns the `data` of a successful reply. For an error reply, throws an `Error` with the market's message. */
 export function dataOf<Data>({ status, body }: MarketReply): Data {
   const { data, error } = (typeof body === "object" && body !== null ? body : {}) as {
     readonly data?: Data;
@@ -32,15 +35,15 @@ export interface Loaded<Data> {
 }
 
 /**
- * Calls `load` when `key` changes, and again every `everyMs` while the page is visible and nothing is being loaded. Keeps
- * the last data meanwhile, also after a failure: show `failure` with it.
+ * A hook that calls `load` when `key` changes, and then every `everyMs` if the page is visible and no load is running.
+ * The previous data stays available during a reload and after a failed one, so callers should show `failure` beside it.
  */
 export function useLoaded<Data>(key: string, load: () => Promise<Data>, everyMs?: number): Loaded<Data> {
   const [version, setVersion] = useState(0);
   const [loaded, setLoaded] = useState<{ key: string; data: Data | undefined; failure: string }>();
   const reload = (): void => setVersion((now) => now + 1);
   const isLoading = useRef(false);
-  // `load` is a new function at each call, and `key` says when it differs.
+  // `load` is deliberately not a dependency: it is a new closure on every render. `key` identifies what it loads.
   useEffect(() => {
     let isWanted = true;
     isLoading.current = true;

@@ -34,7 +34,9 @@ export function Command({ lines }: { readonly lines: readonly string[] }): JSX.E
   return <code class="command">{lines.join("\n")}</code>;
 }
 
-/** A button for something that takes a moment: shows that it is under way, and why it failed. */
+/**
+ * A button for an asynchronous action. It is disabled while the action runs, and shows the error if the action fails.
+ */
 export function ActionButton(props: {
   readonly label: string;
   /** Replaces the label while a slow action is running. */
@@ -112,7 +114,7 @@ export function Select(props: {
   );
 }
 
-/** A table that scrolls on its own. `children`: its rows. */
+/** A table in its own scrollable box. `children` are the table's rows. */
 export function Table(props: {
   readonly label: string;
   readonly columns: readonly string[];

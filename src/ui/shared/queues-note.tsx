@@ -1,4 +1,7 @@
-/** Says who waits for an item, because its free units alone would suggest that anybody can buy them. */
+/**
+ * A note that an item is in a sale or has a waiting list. Without it, the stock count would suggest that anybody can
+ * buy.
+ */
 import type { JSX } from "preact";
 import { type ListedSale, salesByItem } from "../model/sales.ts";
 import type { Actions } from "./actions.ts";
@@ -11,7 +14,7 @@ const countedEntriesMax = 100;
 interface QueuesProps {
   readonly actions: Actions;
   readonly item: Item;
-  /** The items that the screen shows. They supply the products of the items that `item` uses. */
+  /** All items that the screen has loaded. If `item` is a bundle, they show which products its components belong to. */
   readonly items: readonly Item[];
 }
 
@@ -32,7 +35,10 @@ async function describeQueues({ actions, item, items }: QueuesProps): Promise<st
   ].filter((text) => typeof text === "string");
 }
 
-/** Shows nothing after a failure: the screen reports an outage, and an older market has no queues. */
+/**
+ * Load errors are ignored: the screen already reports outages, and older markets lack the sales and waiting-list
+ * routes.
+ */
 export function QueuesNote(props: QueuesProps): JSX.Element | null {
   const { data = [] } = useLoaded(props.item.name, () => describeQueues(props), refreshMs);
   return data.length === 0 ? null : <p class="hint">{data.join(" ")}</p>;

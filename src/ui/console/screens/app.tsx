@@ -1,4 +1,4 @@
-/** The console: its three areas with their screens, and the state of the market in one line. */
+/** The console's root component: the Sell, Cluster and Learn areas, and a one-line summary of the market's health. */
 import type { FunctionComponent, JSX } from "preact";
 import { accessStatus } from "../../model/access-status.ts";
 import { problemsOf } from "../../model/problems.ts";
@@ -46,7 +46,7 @@ export interface AppProps {
   readonly api: MarketApi;
   /** The path, including its query string. */
   readonly path: string;
-  /** Whether frames still arrive. */
+  /** The state of the connection to the console's server. */
   readonly connection: "live" | "lost" | "refused";
 }
 
@@ -64,19 +64,19 @@ function summaryOf(
   return isCritical ? ["bad", "Orders wait"] : ["odd", `${plural(problems.length, "thing")} to look at`];
 }
 
-/** The token stays in the fragment. */
+/** Builds a link to a console path, keeping the access token in the URL fragment. */
 const hrefOf = (path: string): string => path + location.hash;
 
 const sellPath = (place: string): string => `/sell${place.replace(/^\/(?=\?|$)/, "")}`;
 
-/** The location within the Sell area that a console path refers to, if any. */
+/** Converts a console path to a path within the Sell area (the back office). Undefined for paths of other areas. */
 function placeOf(path: string): string | undefined {
   if (path === "/stock") return "/items";
   const [, rest] = /^\/sell(?:\/|(?=\?|$))(.*)/.exec(path) ?? [];
   return rest === undefined ? undefined : `/${rest}`;
 }
 
-/** Derives key scopes from the console's rights, because the console uses the operator's token instead of a key. */
+/** Converts the console's permissions to API key scopes. The console has an operator's token instead of an API key. */
 const scopesOf = ({ rights }: ViewState): readonly Scope[] =>
   rights.control ? ["read", "checkout", "stock"] : ["read"];
 
@@ -125,7 +125,7 @@ export function App(props: AppProps): JSX.Element {
     title,
     links: screens.map((each) => ({ ...each, href: hrefOf(pathOf(each.path)), isCurrent: each === current })),
   });
-  // A market that requires keys sells real goods.
+  // Hide the Learn area by default if the market requires API keys, because such a market sells real goods.
   const isForLearning = state.rights.lab || kinds.includes("open");
   const areas = [
     area("Sell", sellScreens(scopesOf(state)), sellPath),

@@ -1,4 +1,4 @@
-/** A line over time. Missing measurements are holes in the line. All charts of a screen share one time axis. */
+/** A line chart over time. Missing measurements leave gaps in the line. All charts of a screen share one time axis. */
 
 import type { JSX } from "preact";
 import {
@@ -24,7 +24,7 @@ export interface ChartProps {
   readonly everyMs?: number;
   readonly marks: readonly Mark[];
   readonly window: Window;
-  /** The time under the user's pointer. */
+  /** The point on the time axis that the mouse or keyboard has selected, in Unix milliseconds. */
   readonly pointed: number | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Orders a second, latencies and gaps on one time axis, with faults marked. Pointing at a chart freezes all of them, so
- * that nothing moves while it is read.
+ * Charts of orders per second, latency, and the longest pause between orders, with faults marked on a shared time axis.
+ * Hovering over one chart freezes all three, so that nothing moves while the user reads it.
  */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -18,7 +18,7 @@ const spans = [
 ] as const;
 
 const markTexts = { fault: "fault", end: "healed", leader: "new leader" } as const;
-/** Event marks within this fraction of the time axis from the pointer get a label. */
+/** An event's label is shown when the pointer is this close to its mark, as a fraction of the chart's width. */
 const markLabelDistance = 0.012;
 const stepMs = 1_000;
 

@@ -13,7 +13,7 @@ const severityText = {
   notice: "Ends by itself",
 } as const;
 
-/** The cluster's state at one time. For a past time, no fixes are offered. */
+/** Whether the displayed cluster status comes from a replay. If it does, the screen offers no fixes. */
 interface ClusterSnapshot {
   readonly isPast: boolean;
 }
@@ -128,7 +128,7 @@ function ProcessTable({ cluster }: { readonly cluster: ClusterStatus }): JSX.Ele
   );
 }
 
-/** Shows a cluster at one time. Measurements are available only for the present. */
+/** Shows the cluster's status at one moment. Order rate and latency are left out when that moment is in the past. */
 export function ClusterView(
   props: ScreenProps & { readonly cluster: ClusterStatus; readonly isPast?: boolean },
 ): JSX.Element {

@@ -1,6 +1,7 @@
 /**
- * The processes and their links. The lines are drawn in stretched boxes between rows of ordinary text, so the picture
- * fits any width and the text keeps its size. Screen readers skip it: the table below has the same content.
+ * A diagram of the processes and their network links. Processes are rows of ordinary HTML, and links are SVG lines that
+ * stretch between the rows, so the diagram fits any width without scaling its text. It is hidden from screen readers,
+ * because the process table has the same content.
  */
 import type { ComponentChildren, JSX } from "preact";
 import type { ClusterStatus } from "../../../protocol/process.ts";
@@ -16,7 +17,7 @@ export function stateText(row: ProcessRow, { leader, term }: ClusterStatus): str
   return row.state === "follower" ? "follows" : (row.state ?? "ready");
 }
 
-/** The style name that selects a process's colour and shape. */
+/** The CSS class that gives a process its colour and shape in the diagram. */
 export function toneOf(row: ProcessRow, cluster: ClusterStatus): "leader" | "good" | "odd" | "bad" {
   if (row.life === "paused" || row.life === "down" || row.life === "failed") return "bad";
   if (row.life === "starting" || row.silent || row.state === "recovering" || row.diskFull) return "odd";
@@ -33,15 +34,15 @@ export function linkState(a: ProcessRow, b: ProcessRow, { links }: ClusterStatus
   return links?.slows.some(({ name }) => name === a.name || name === b.name) ? "slow" : "works";
 }
 
-/** The middle of one of `count` equal columns, in percent. */
+/** The horizontal centre of column `i` out of `count` equal columns, as a percentage of the total width. */
 export const centre = (i: number, count: number): number => ((i + 0.5) * 100) / count;
 
-/** The share of the newest position that a replica is known to have reached, in percent. */
+/** A replica's position in the log, as a percentage of the most advanced replica's position. */
 function progressPercent({ position = 0 }: ProcessRow, newest: number): number {
   return (position * 100) / newest;
 }
 
-/** A process with its name and state. */
+/** One box of the diagram, showing a process's name and state. */
 export function ProcessNode(props: {
   row: ProcessRow;
   cluster: ClusterStatus;
@@ -57,7 +58,7 @@ export function ProcessNode(props: {
   );
 }
 
-/** A stretched box for paths whose coordinates are percentages. */
+/** An SVG that stretches to fill its container, so that its paths can use percentages as coordinates. */
 export function Lines({ children }: { children: ComponentChildren }): JSX.Element {
   return (
     <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">

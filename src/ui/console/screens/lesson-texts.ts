@@ -1,16 +1,16 @@
-/** The lessons of docs/course as the page tells them: a promise, a prediction to make, and why it comes true. */
+/** The console's texts for the lessons in docs/course: a guarantee, a quiz question about it, and the explanation. */
 export interface LessonText {
   readonly title: string;
   readonly promise: string;
-  /** What the button does, as a sentence. */
+  /** One sentence that describes the fault that the lesson's button injects. */
   readonly attack: string;
   readonly question: string;
   readonly choices: readonly string[];
-  /** The index of the correct prediction. */
+  /** The index of the correct answer in `choices`. */
   readonly right: number;
   readonly reason: string;
   readonly page: string;
-  /** The name of the playground's story about the same promise. */
+  /** The name of the scripted scenario ("story") in the browser playground that demonstrates the same guarantee. */
   readonly story?: string;
 }
 

@@ -1,4 +1,6 @@
-/** One order: where it went, and why it was slow. Without a number it lists the slowest orders that are known. */
+/**
+ * Shows one order's path through the cluster, and why it was slow. With no order selected, lists the slowest orders.
+ */
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -69,7 +71,7 @@ interface Step {
   readonly text: string;
 }
 
-/** The front-ends that the leader told to drop what the order changed. */
+/** Describes the step in which the leader told the front-ends in `holders` to invalidate their cached items. */
 const leaseText = (holders: readonly string[]): string =>
   holders.length === 1
     ? `It told ${holders[0]}, which held a lease, to drop the items from its cache`

@@ -23,7 +23,7 @@ const texts: Readonly<Record<PromiseName, readonly [string, string]>> = {
 
 const verdictTexts = { holds: "holds", "not-judged": "not judged yet", broken: "broken" } as const;
 
-/** A verdict older than this is outdated. New verdicts arrive every six seconds while the shoppers get answers. */
+/** A verdict older than this is shown as outdated. Normally the simulated shoppers produce one every six seconds. */
 const verdictStaleMs = 25_000;
 
 interface VerdictProps {

@@ -15,7 +15,7 @@ const eventsShown = 60;
 
 const dateOf = (at: number): string => new Date(at).toLocaleDateString("en", { dateStyle: "medium" });
 
-/** Charts the orders of the whole recording, and marks the selected time. */
+/** Charts the order rate over the whole recording, and marks the selected time. */
 function Orders(props: {
   readonly recording: Recording;
   readonly count: Recording["counts"][number];

@@ -1,4 +1,4 @@
-/** A storefront with two buyers. They may want the same unit: only one gets it. */
+/** A demo storefront with two buyers side by side. If both try to buy the last unit, only one gets it. */
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -110,7 +110,7 @@ function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: Window
 const messageOf = (body: unknown): string =>
   plainMessage((body as { error?: ApiError } | null)?.error ?? { message: "The market did not answer." });
 
-/** Units that "Leave only one" took out of the stock. */
+/** The units that the "Leave only one" button removed from stock, remembered so that they can be put back. */
 interface RemovedStock {
   readonly id: number;
   readonly name: string;

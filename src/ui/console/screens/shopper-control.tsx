@@ -1,4 +1,4 @@
-/** Shoppers that buy, sell and verify every answer, at a modest rate. */
+/** The panel that starts and stops the simulated shoppers, which buy, sell and verify every answer at a modest rate. */
 import type { JSX } from "preact";
 import { formatInteger } from "../../shared/format.ts";
 import { ActionButton, Command, type ScreenProps, Section } from "../../shared/parts.tsx";

@@ -1,4 +1,6 @@
-/** Shows the events that `watch` prints, newest first, with filters. The list stops updating while it is scrolled down. */
+/**
+ * Shows the same events as `bazaar watch`, newest first, with filters. Updates pause while the list is scrolled down.
+ */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ShownEvent } from "../../model/frames.ts";
@@ -7,10 +9,10 @@ import { Empty, type ScreenProps, Section, Select } from "../../shared/parts.tsx
 import { Charts } from "./charts.tsx";
 
 const shownMax = 400;
-/** A list that is scrolled by less than this still shows its newest events. */
+/** The event list counts as being at the top, and keeps updating, while it is scrolled by less than this. */
 const atTopPixels = 8;
 
-/** The items of a list of events. */
+/** Renders each event as an `<li>` with its time, process and text. */
 export function eventRows(
   events: readonly ShownEvent[],
   formatTime: (at: number) => string = timeOfDay,
