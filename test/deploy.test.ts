@@ -1,4 +1,4 @@
-/** The deployment files and the manual's steps agree with each other. */
+/** Checks that the files in deploy/ are consistent with the instructions in the manual. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -11,7 +11,7 @@ test("the systemd unit can write to the documented archive path, and starts if t
   assert.ok(archive.startsWith(`${writable}/`), `${archive} is not below ${writable}`);
 });
 
-test("systemd leaves a process that ran out of memory to the supervisor, and restarts the supervisor", () => {
+test("the systemd unit sets OOMPolicy=continue and Restart=on-failure, both in deploy/ and in the manual", () => {
   for (const path of ["deploy/bazaar.service", "docs/operations.md"]) {
     const [service = ""] = /^\[Service\]\n(.+\n)+/m.exec(read(path)) ?? [];
     assert.match(service, /^OOMPolicy=continue$/m, path);
@@ -19,7 +19,7 @@ test("systemd leaves a process that ran out of memory to the supervisor, and res
   }
 });
 
-test("the upgrade steps cover versions that lack `drain`", () => {
+test("the manual's upgrade steps say which old versions lack the `drain` subcommand", () => {
   const release = read("CHANGELOG.md")
     .split("\n## ")
     .findLast((section) => section.includes("`drain`"));

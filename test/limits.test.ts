@@ -1,4 +1,4 @@
-/** Checks that limits from different folders are consistent. Each limit is defined beside its rule. */
+/** Checks that size limits and timeouts defined in different modules are consistent with each other. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { wireLimits } from "../src/lib/net/frame-limits.ts";
@@ -13,17 +13,19 @@ const { leaseMs, renewEveryMs, driftMargin } = leaseTimes;
 const { linesPerOrder, quantityMax, stockMax, bodyBytes } = requestLimits;
 
 const relations: Readonly<Record<string, boolean>> = {
-  "an election needs several lost heartbeats": heartbeatMs * 5 <= electionTimeoutMinMs,
-  "a leader's last rest, and the grace after it, end before check-quorum is due":
+  "the election timeout is at least five heartbeat intervals": heartbeatMs * 5 <= electionTimeoutMinMs,
+  "two heartbeat intervals plus two Raft ticks are shorter than half the election timeout":
     2 * heartbeatMs + 2 * raftTimes.tickMs < electionTimeoutMinMs / 2,
-  "a lease survives the loss of a renewal or two": renewEveryMs * 3 < leaseMs,
-  "a leader that lost its majority outlives its leases before it steps down":
+  "a cache lease lasts longer than three renewal intervals": renewEveryMs * 3 < leaseMs,
+  "cache leases expire before a leader that lost its majority steps down":
     leaseMs * driftMargin < electionTimeoutMinMs,
-  "one entry fits one frame": logLimits.entryBytes + 1024 <= wireLimits.frameBytes,
-  "the largest batch fits one entry": bodyBytes < logLimits.entryBytes,
-  "one order's units fit the stock's range": linesPerOrder * quantityMax <= stockMax,
-  "a refusal comes before the read deadline": orderTimes.leaderlessMs < orderTimes.readDeadlineMs,
-  "reads give up before orders do": orderTimes.readDeadlineMs < orderTimes.deadlineMs,
+  "the largest log entry fits into one network frame": logLimits.entryBytes + 1024 <= wireLimits.frameBytes,
+  "the largest request body fits into one log entry": bodyBytes < logLimits.entryBytes,
+  "the largest order has no more units than the maximum stock": linesPerOrder * quantityMax <= stockMax,
+  "without a leader, a request is refused before the read deadline expires":
+    orderTimes.leaderlessMs < orderTimes.readDeadlineMs,
+  "the deadline for reads is shorter than the deadline for orders":
+    orderTimes.readDeadlineMs < orderTimes.deadlineMs,
 };
 
 for (const [relation, holds] of Object.entries(relations)) test(relation, () => assert.ok(holds));

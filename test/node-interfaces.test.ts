@@ -1,13 +1,18 @@
-/** The product uses only what Node documents of its sockets and HTTP objects, because the rest may change in any release. */
+/**
+ * Checks that src uses only the documented API of Node's sockets and HTTP objects. The rest may change in any Node
+ * release.
+ */
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 
-/** Node's private fields begin with one underscore. No field of ours does, so every such name counts. */
+/**
+ * Matches any field name with one leading underscore. Bazaar has no such fields, so a match is a private field of Node.
+ */
 const underscoreField =
   /(?<!\.\.)\.(_[a-z]\w*)|["'`](_[a-z]\w*)["'`]\s*(?:\]|in\b)|(?:[{;]|readonly)\s*(_[a-z]\w*)\s*[?:,}]|,\s*(_[a-z]\w*)\s*(?:\}|\?:)/g;
-/** These fields are undocumented, although they have no underscore. */
+/** Matches the undocumented fields of Node's HTTP objects that have no leading underscore. */
 const undocumented = /\b(httpAllowHalfOpen|shouldKeepAlive|assignSocket|detachSocket)\b/g;
 
 function privateNames(source: string): readonly (string | undefined)[] {
@@ -15,7 +20,7 @@ function privateNames(source: string): readonly (string | undefined)[] {
   return matches.map(([, ...groups]) => groups.find((name) => name !== undefined));
 }
 
-test("a private field is found however it is written, and an unused parameter is not taken for one", () => {
+test("the scan for Node's private fields finds every syntax of field access, and ignores unused parameters such as _request", () => {
   for (const source of [
     "reply._last = false;",
     "socket?._last",

@@ -1,4 +1,4 @@
-/** Tests that the histories which `shop` records can be verified by the checker. */
+/** Tests that the history checker (`bazaar verify`) gives the right verdict on histories that `bazaar shop` records. */
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -25,7 +25,7 @@ async function shopAndVerify(t: TestContext, options: FakeOptions, deadlineMs = 
   return { report, verdict: await verifyHistory(record) };
 }
 
-test("the checker accepts a recorded history of a correct service, with exact values", async (t) => {
+test("the history checker accepts a history recorded from a correct service, and accounts for every order", async (t) => {
   const { report, verdict } = await shopAndVerify(t, { quantity: 100 });
   assert(verdict.kind === "ok", JSON.stringify(verdict));
   assert.equal(verdict.orders, report.ordersPlaced);
@@ -55,7 +55,7 @@ test("the checker accepts a history with lost connections and unknown outcomes",
   assert.equal(verdict.unknown, report.ordersUnknown);
 });
 
-test("the checker rejects a history in which the service returns a stale position", async (t) => {
+test("the history checker rejects a history in which one read returned a stale log position", async (t) => {
   let reads = 0;
   const { verdict } = await shopAndVerify(t, {
     readPosition: (item) => (++reads === 200 ? item.position - 1 : item.position),

@@ -4,7 +4,7 @@ import { publicApi } from "../lab/shopper/public-api.ts";
 import { differences } from "../lab/shopper/verify.ts";
 import { startWorld } from "../src/processes/frontend/testing/fake-world.test-support.ts";
 
-test("a shopper without the market's token reads back its orders as they were confirmed", async (t) => {
+test("a shopping client without the operator's token can read back its own order, with the same fields as in the confirmation", async (t) => {
   const world = await startWorld({ token: "sesame" });
   const service = publicApi({ url: world.url });
   t.after(async () => {

@@ -14,7 +14,7 @@ async function against(t: TestContext, options: WorldOptions = {}): Promise<Baza
   return client;
 }
 
-test("items are added, found and ordered by their sku", async (t) => {
+test("the client adds an item with a SKU, and can then look it up and order it by that SKU", async (t) => {
   const client = await against(t);
   const sku = "4006381333931";
   const added = await client.addItem({ name: "Pen", sku, priceMinor: 250, quantity: 9 });
@@ -31,7 +31,7 @@ test("items are added, found and ordered by their sku", async (t) => {
   assert.equal((await client.item({ sku })).kind, "missing");
 });
 
-test("the client follows past and future changes in the feed", async (t) => {
+test("the client's eachChange yields past changes from the change feed, and then waits for new ones", async (t) => {
   const client = await against(t);
   await client.order({ name: "FishCo", quantity: 2 });
   await client.addItem({ name: "Pen", priceMinor: 250, quantity: 9 });
@@ -51,14 +51,14 @@ test("the client follows past and future changes in the feed", async (t) => {
   assert.equal((await client.changes({ after: value.position, wait: 1 })).changes.length, 0);
 });
 
-test("an order of one item can set a price limit", async (t) => {
+test("an order with maxPriceMinor is refused if the item's price is higher", async (t) => {
   const client = await against(t);
   const dear = await client.order({ name: "FishCo", quantity: 1, maxPriceMinor: 1_798 });
   assert.deepEqual(dear.kind === "refused" && [dear.reason, dear.priceMinor], ["price-changed", 1_799]);
   assert.equal((await client.order({ name: "FishCo", quantity: 1, maxPriceMinor: 1_799 })).kind, "placed");
 });
 
-test("an order's secret reveals its customer to a client without the token", async (t) => {
+test("a client without the operator's token sees an order's customer only if it sends the order's secret", async (t) => {
   const client = await against(t, { token: "sesame" });
   const placed = await client.order({ name: "FishCo", quantity: 1, customer: "Ada" });
   assert(placed.kind === "placed");
@@ -74,7 +74,7 @@ test("an order's secret reveals its customer to a client without the token", asy
   await assert.rejects(customer("0".repeat(32)), wrong);
 });
 
-test("units are held, and the hold is extended, confirmed or released once", async (t) => {
+test("the client can create, extend, confirm and release holds, and a hold cannot be confirmed twice or after its release", async (t) => {
   const client = await against(t);
   const made = await client.hold({ lines: [{ name: "FishCo", quantity: 2 }], expiresIn: 60 });
   assert(made.kind === "held");
@@ -111,7 +111,7 @@ test("a hold that is too long is refused with the longest allowed duration", asy
   ]);
 });
 
-test("an order's history and the report of its day are read", async (t) => {
+test("the client reads an order's history, and a sales report that includes the order and its return", async (t) => {
   const client = await against(t);
   await client.order({ name: "FishCo", quantity: 2 });
   await client.returnUnits(0, { lines: [{ line: 0, quantity: 1 }] });

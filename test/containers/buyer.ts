@@ -1,4 +1,7 @@
-/** A shop's server: places one order after the other over TLS, and repeats each under its key until some host answers it. */
+/**
+ * Acts as a shop's server: places orders one at a time over TLS, and retries each with the same idempotency key on the
+ * hosts in turn until one answers.
+ */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -20,13 +23,16 @@ export class Buyer {
     this.keyId = id;
   }
 
-  /** `ca`: the hosts' certificate. */
+  /** Creates an API key on `host`, and a buyer that uses it. `ca` is the hosts' TLS certificate. */
   static async withNewKey(host: Container, ca: string): Promise<Buyer> {
     const words = ["key", "add", "web", "--scope", "checkout", "--scope", "stock", "--json"];
     return new Buyer(ca, JSON.parse(await host.exec("bazaar", ...words)));
   }
 
-  /** Nobody else orders, so any other number than the next means that an order was lost or placed twice. */
+  /**
+   * Places one order. This is the only client, so a gap or a repeat in the order numbers means a lost or duplicated
+   * order.
+   */
   async order(hosts: readonly Container[]): Promise<void> {
     const key = randomUUID();
     const headers = { authorization: `Bearer ${this.#secret}`, "idempotency-key": key };
@@ -41,7 +47,9 @@ export class Buyer {
     assert.equal(JSON.parse(body).data.number, this.placed++);
   }
 
-  /** Places orders before, during and after `act`, which may replace elements of `hosts`. */
+  /**
+   * Keeps placing orders while `act` runs, then places one more on each host. `act` may replace elements of `hosts`.
+   */
   async orderDuring(hosts: readonly Container[], act: () => Promise<void>): Promise<void> {
     let isActing = true;
     const ordering = async (): Promise<void> => {
@@ -63,7 +71,7 @@ export class Buyer {
   }
 
   #send({ port }: Container, headers: Readonly<Record<string, string>>): Promise<SecureAnswer> {
-    // Buys and sells in turn, so that the stock lasts.
+    // Alternate buy and sell orders, so that the stock never runs out.
     const body = JSON.stringify({
       name: "FishCo",
       quantity: 1,

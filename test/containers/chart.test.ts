@@ -38,7 +38,7 @@ const skipWithoutHelm = helm === "" && missingCondaProgram("helm");
 const withoutPodman = skipWithoutHelm || providePodman();
 const required = { image, log: "etcd://etcd", secretName: "keys" };
 
-/** A directory with the Secret `keys`. */
+/** Creates a directory that stands in for a Kubernetes namespace, and contains a Secret named `keys`. */
 function makeNamespace(t: TestContext): string {
   const namespace = temporaryDirectory(t);
   for (const key of ["secret", "token"])
@@ -58,7 +58,7 @@ async function startAll(t: TestContext, release: Release): Promise<Container[]> 
 }
 
 describe("the chart's values", { skip: skipWithoutHelm }, () => {
-  test("invalid values are refused with instructions to fix them", async (t) => {
+  test("the Helm chart refuses invalid values, with a message that says how to fix them", async (t) => {
     const mistakes: readonly (readonly [object, RegExp])[] = [
       [{ image: "" }, /Set `image`/],
       [{ secretName: "" }, /Set `secretName`/],
@@ -82,7 +82,7 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
   const render = (t: TestContext, values: object): Promise<Release> =>
     Release.render(helm, temporaryDirectory(t), "shop", { ...required, ...values });
 
-  test("with an IAM role, no container needs keys for S3, and each gets the extra variables", async (t) => {
+  test("with an IAM role for S3, the chart gives containers no AWS access keys, and passes on extraEnv", async (t) => {
     const extraEnv = [{ name: "AWS_ROLE_ARN", valueFrom: { secretKeyRef: { name: "a", key: "b" } } }];
     const [archive, restore] = [{ url: "s3://a/b", role: true }, { from: "s3://a/b" }];
     const { pod } = await render(t, { archive, restore, extraEnv, serviceAccountName: "archiver" });
@@ -94,7 +94,7 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
       );
   });
 
-  test("a Service for external clients preserves their IP addresses", async (t) => {
+  test("NodePort and LoadBalancer Services use externalTrafficPolicy Local, which preserves client IP addresses", async (t) => {
     for (const [serviceType, policies] of Object.entries({
       ClusterIP: [],
       NodePort: ["Local"],
@@ -108,7 +108,7 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
     }
   });
 
-  test("a pod listens on the IP version of its own address, which the probes use", async (t) => {
+  test("a pod listens on IPv4 or IPv6 to match its pod IP, so that Kubernetes probes can reach it", async (t) => {
     const [{ command = [], args, env }] = (await render(t, {})).pod.containers;
     const [program = "", ...words] = [...command, ...args];
     const bin = temporaryDirectory(t);
@@ -124,7 +124,7 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
 describe("the chart's pods", { skip: withoutPodman }, () => {
   before(() => buildImage(image));
 
-  test("settings arrive as the variables that `up` reads, whatever their characters", async (t) => {
+  test("chart settings reach `bazaar up` unchanged as environment variables, even with quotes and dollar signs", async (t) => {
     const namespace = makeNamespace(t);
     for (const key of ["aws-access-key-id", "aws-secret-access-key"])
       writeSecret(join(namespace, "keys", key), key);
@@ -146,7 +146,7 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
       assert.equal(inForce[name].source, "file");
   });
 
-  test("on etcd and S3: install, upgrade, lose a volume, and restore into a new release", {
+  test("a Helm release on etcd and S3 keeps its orders through a lost volume, an upgrade and a restore into a new release", {
     skip: skipWithoutEtcd || skipWithoutS3,
   }, async (t) => {
     const etcd = await EtcdCluster.start(1);
@@ -162,7 +162,7 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
       Release.render(helm, namespace, name, { ...values, ...more });
     const release = await render("shop");
 
-    await step(t, "without `create`, the first pod makes no market", async () => {
+    await step(t, "without `create`, the first pod exits instead of creating a market", async () => {
       const pod = await release.start(t, 0);
       assert.equal(await pod.exitCode(), 2);
       assert.match(await pod.logs(), /There is no market on this engine yet/);
@@ -176,7 +176,7 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
     const id = await pod(0).marketId();
     const buyer = await Buyer.withNewKey(pod(2), ca);
 
-    await step(t, "pods that start at once run the market of the file, closed to strangers", async () => {
+    await step(t, "pods that start together run one market, which requires an API key", async () => {
       for (const each of pods) {
         await buyer.order([each]);
         assert.equal(await buyer.statusForStranger(each), 401);
@@ -209,7 +209,7 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
       await waitUntilReplicasAgree(pod(0), 3);
     });
 
-    await step(t, "without the engine, pods are alive and not ready", async () => {
+    await step(t, "while etcd is down, pods pass liveness probes but fail readiness probes", async () => {
       await waitUntilArchived(pod(0), buyer.placed);
       const member = present(etcd.members[0], "a member");
       await etcd.kill(member);
@@ -223,7 +223,7 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
       await etcd.ready();
     });
 
-    await step(t, "a new release restores the archive, and only once", async () => {
+    await step(t, "a new release restores the archive at its first start only", async () => {
       const second = await render("second", { log: `${etcd.url()}/second`, restore: { from: archive.url } });
       pods.splice(0, 3, ...(await startAll(t, second)));
       await pod(1).exec("bazaar", "key", "resume", `${buyer.keyId}`);

@@ -1,4 +1,7 @@
-/** Runs the services of a compose file with Podman. Compose itself reads the file; its networks and ports are left out. */
+/**
+ * Runs the services of a compose file with Podman. `docker-compose config` parses the file. Networks and ports are
+ * ignored.
+ */
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
@@ -42,7 +45,10 @@ export class ComposeProject {
     this.#model = model;
   }
 
-  /** `compose` is the executable, and `name` a file in deploy/. The project's volumes are removed after the test. */
+  /**
+   * Loads the compose file deploy/`name`. `compose` is the docker-compose executable. Volumes are removed after the
+   * test.
+   */
   static async read(
     t: TestContext,
     compose: string,
@@ -73,7 +79,7 @@ export class ComposeProject {
     return Number.parseInt(this.#service(name).stop_grace_period, 10);
   }
 
-  /** `engine` replaces the etcd address in the compose file. */
+  /** Converts a compose service to a container specification. `engine` is the etcd URL to use instead of the file's. */
   spec(name: string, engine = ""): ContainerSpec {
     const { command, environment = {}, read_only, tmpfs, volumes, secrets = [] } = this.#service(name);
     const volume = ({ type, source, target, read_only }: Mount): string =>

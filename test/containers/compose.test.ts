@@ -91,7 +91,7 @@ describe("the compose files", { skip }, () => {
     const market = await host(0).marketId();
     const buyer = await Buyer.withNewKey(host(1), ca);
 
-    await step(t, "each host takes orders over TLS, with a key only", async () => {
+    await step(t, "each host takes orders over TLS, and requires an API key", async () => {
       for (const each of hosts) {
         await buyer.order([each]);
         assert.equal(await buyer.statusForStranger(each), 401);
@@ -100,14 +100,14 @@ describe("the compose files", { skip }, () => {
       assert.doesNotMatch(await podman("inspect", host(0).name), new RegExp(token));
     });
 
-    await step(t, "all stop in order, have logged only JSON, and start again", async () => {
+    await step(t, "all hosts stop gracefully, log only JSON, and start again", async () => {
       assert.deepEqual(await Promise.all(hosts.map((each) => each.stop(grace))), [0, 0, 0]);
       for (const each of hosts) await assertJsonLogs(each);
       await Promise.all(hosts.map((each) => podman("start", each.name)));
       for (const each of hosts) await buyer.order([each]);
     });
 
-    await step(t, "the others go on when the leader's container is killed", async () => {
+    await step(t, "orders continue when the leader's container is killed", async () => {
       const leader = await leaderAmong(hosts);
       await buyer.orderDuring(hosts, async () => {
         await podman("kill", leader.name);
@@ -153,7 +153,7 @@ describe("the compose files", { skip }, () => {
     });
   });
 
-  test("the shop's compose file allows its origin, requires a key to order, archives and stops gracefully", async (t) => {
+  test("the market of compose.shop.yaml allows the shop's CORS origin, requires an API key for orders, and archives them", async (t) => {
     const origin = "https://shop.example";
     const project = await ComposeProject.read(t, compose, "compose.shop.yaml", { SHOP_ORIGIN: origin });
     const shop = await Container.start(t, project.spec("bazaar"));

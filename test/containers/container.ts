@@ -1,4 +1,7 @@
-/** A container of the image. All containers share this machine's network, so each has a public port of its own. */
+/**
+ * Runs Bazaar's image in Podman for tests. All containers share this machine's network, so each gets its own public
+ * port.
+ */
 import { randomBytes } from "node:crypto";
 import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
@@ -13,7 +16,7 @@ import { limits, output, podman, podmanFlags, succeeds } from "./podman.ts";
 
 export const image = "localhost/bazaar-test";
 
-/** This timeout allows for a busy machine. */
+/** How long the container tests wait for a condition. It is generous, to allow for a busy machine. */
 export const withinMs = 90_000;
 
 export interface ContainerSpec {
@@ -26,7 +29,7 @@ export interface ContainerSpec {
 
 export const uniqueName = (name: string): string => `bazaar-test-${randomBytes(4).toString("hex")}-${name}`;
 
-/** Writes a file that belongs to root, and that the image's group may read. */
+/** Writes a secret file, owned by root and readable by the group (1000) that the container runs as. */
 export function writeSecret(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, text);
@@ -34,7 +37,9 @@ export function writeSecret(path: string, text: string): void {
   chmodSync(path, 0o440);
 }
 
-/** Writes a self-signed certificate for `shopName` and its key. Returns the certificate. */
+/**
+ * Writes a self-signed TLS certificate for `shopName` and its private key to the two paths. Returns the certificate.
+ */
 export function writeCertificate(t: TestContext, certPath: string, keyPath: string): string {
   const { cert, key } = makeCertificate(t, shopName);
   writeSecret(keyPath, readFileSync(key, "utf8"));
@@ -49,7 +54,7 @@ function runArguments({ flags, environment, words }: ContainerSpec): readonly st
   return [...common, ...flags, ...variables, image, ...words];
 }
 
-/** Runs a container to its end. Resolves to its output; rejects unless its exit code is 0. */
+/** Runs a container until it exits, and returns its output. Rejects if the exit code is not 0. */
 export const runOnce = (spec: ContainerSpec): Promise<string> => podman("run", "--rm", ...runArguments(spec));
 
 export class Container {
@@ -60,13 +65,13 @@ export class Container {
     this.port = port;
   }
 
-  /** Resolves when the container runs. It is removed after the test, and its output is shown if the test failed. */
+  /** Starts a container in the background. It is removed after the test, and its output is shown if the test failed. */
   static async start(t: TestContext, spec: ContainerSpec): Promise<Container> {
     const container = new Container(await choosePort());
     const environment = { ...spec.environment, BAZAAR_PORT: `${container.port}` };
     cleanUp(t, async () => {
       if (!(await succeeds(podman("container", "exists", container.name)))) return;
-      // The test runner shows this only for a file that failed.
+      // The test runner prints this output only if the test file fails.
       console.error(`${container.name}:\n${(await container.logs()).split("\n").slice(-25).join("\n")}`);
       await container.remove();
     });
@@ -95,7 +100,7 @@ export class Container {
     await eventually(`${this.name} is healthy`, () => this.isHealthy(), withinMs);
   }
 
-  /** Standard output and standard error. */
+  /** Returns everything that the container has written to standard output and standard error. */
   logs(): Promise<string> {
     return output("sh", ["-c", 'podman "$@" 2>&1', "sh", ...podmanFlags, "logs", this.name]);
   }
@@ -116,7 +121,7 @@ export class Container {
   }
 }
 
-/** Waits until `host` sees that many order replicas with the same number of orders. */
+/** Waits until `host` reports `count` running order replicas, all with the same number of orders. */
 export async function waitUntilReplicasAgree(host: Container, count: number): Promise<void> {
   const agree = async (): Promise<boolean> => {
     const replicas = (await host.status()).processes.filter(({ role, up }) => role === "order" && up);
@@ -126,7 +131,7 @@ export async function waitUntilReplicasAgree(host: Container, count: number): Pr
   await eventually(`${count} replicas agree`, agree, withinMs);
 }
 
-/** Waits until a restore of the host's archive would have that many orders. */
+/** Waits until the host's archive contains exactly `orders` orders, according to `bazaar restore --check`. */
 export async function waitUntilArchived(host: Container, orders: number): Promise<void> {
   const check = (): Promise<string> =>
     host.exec("sh", "-c", 'bazaar restore "$BAZAAR_ARCHIVE" --check').catch(() => "");

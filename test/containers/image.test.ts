@@ -10,7 +10,7 @@ import { Container, image } from "./container.ts";
 import { buildImage, copyContext } from "./image.ts";
 import { providePodman } from "./podman.ts";
 
-describe("the image", { skip: providePodman() }, () => {
+describe("the container image", { skip: providePodman() }, () => {
   test("the build context includes the sources, but no data directory, secret or backup", async (t) => {
     const [checkout, context] = [temporaryDirectory(t), temporaryDirectory(t)];
     cpSync(join(root, ".dockerignore"), join(checkout, ".dockerignore"));

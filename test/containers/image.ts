@@ -1,10 +1,10 @@
 /**
- * Builds deploy/Containerfile on a machine whose containers reach no registry:
+ * Builds deploy/Containerfile on a machine that cannot reach a container registry:
  *
  *     node test/containers/image.ts [TAG]        default: bazaar
  *
- * The base image is a stand-in: a minimal Debian with this Node. The first stage's command runs outside a container, on the
- * files that .dockerignore lets through. Podman builds the last stage as it is written.
+ * The base image is replaced by a minimal Debian with the running Node binary. The first build stage's command runs
+ * directly on the host, on the files that .dockerignore does not exclude. Podman builds the last stage unchanged.
  */
 import { createHash } from "node:crypto";
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -14,7 +14,7 @@ import { root } from "../../scripts/check.ts";
 import { present } from "../../src/lib/assert.ts";
 import { limits, output, podman, providePodman, succeeds } from "./podman.ts";
 
-/** The base image stays in Podman's store, because making it takes a minute or two. */
+/** The tag of the base image. It is kept in Podman's store between runs, because building it takes a minute or two. */
 const base = `localhost/bazaar-base:${process.versions.node}`;
 
 async function inScratch(use: (directory: string) => Promise<unknown>): Promise<void> {
@@ -35,7 +35,7 @@ async function makeBase(scratch: string): Promise<void> {
   await podman("import", "--change=ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin", packed, base);
 }
 
-/** Copies what `COPY . .` takes from a checkout into the directory `to`. */
+/** Copies a checkout's build context (the files that `COPY . .` would copy) into the directory `to`. */
 export function copyContext(checkout: string, to: string): Promise<void> {
   return inScratch(async (scratch) => {
     const file = join(scratch, "Containerfile");
@@ -61,7 +61,9 @@ async function hashOf(containerfile: string, context: string): Promise<string> {
   return hash.digest("hex");
 }
 
-/** Takes about a minute, unless Podman has an image of the same files. */
+/**
+ * Builds and tags Bazaar's image, which takes about a minute. Reuses an image that was built from identical sources.
+ */
 export async function buildImage(tag: string): Promise<void> {
   if (!(await succeeds(podman("image", "exists", base)))) await inScratch(makeBase);
   const text = await readFile(join(root, "deploy/Containerfile"), "utf8");

@@ -1,11 +1,14 @@
-/** Podman, with flags that also work inside a sandbox, where there is no systemd and limits cannot be raised. */
+/** Runs Podman with flags that also work inside a sandbox, which has no systemd and cannot raise resource limits. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { findProgram, installMissing } from "../../scripts/debian-tools.ts";
 
 const programs = ["podman", "runc", "debootstrap"];
 
-/** Installs what the tests of containers need. Returns why they cannot run; `false` if they can. */
+/**
+ * Installs the programs that the container tests need. Returns a reason to skip those tests, or `false` if they can
+ * run.
+ */
 export function providePodman(): string | false {
   const tools = programs.map((name) => ({
     debianPackage: name,
@@ -16,7 +19,9 @@ export function providePodman(): string | false {
   return !canRun && `needs root, and: apt-get install ${programs.join(" ")}`;
 }
 
-/** Resolves to the standard output. Rejects, with `stdout` and `stderr`, unless the exit code is 0. */
+/**
+ * Runs a program, and returns its standard output. If it fails, rejects with an error that has `stdout` and `stderr`.
+ */
 export async function output(
   program: string,
   words: readonly string[],

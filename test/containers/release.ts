@@ -1,6 +1,6 @@
 /**
- * Runs the pods of the Helm chart with Podman, in place of a kubelet: with the rendered commands, variables, mounts, user
- * and hooks. Volumes are directories, with the owners and modes that `fsGroup` gives them.
+ * Stands in for Kubernetes: runs the Helm chart's pods with Podman, using the rendered commands, variables, mounts,
+ * user and hooks. Volumes are local directories, with the owner and mode that Kubernetes would set for `fsGroup`.
  */
 import { chmodSync, chownSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -63,7 +63,10 @@ export class Release {
     this.pod = present(statefulSet, "a StatefulSet").spec.template.spec;
   }
 
-  /** `namespace`: a directory, with a folder for each Secret, ConfigMap and claim. Rejects with Helm's message. */
+  /**
+   * Renders and lints the chart. `namespace` is a directory with a folder for each Secret, ConfigMap and
+   * PersistentVolumeClaim. Rejects with Helm's error message if the values are invalid.
+   */
   static async render(helm: string, namespace: string, name: string, values: object): Promise<Release> {
     const file = join(namespace, "values.json");
     writeFileSync(file, JSON.stringify(values));
@@ -81,7 +84,10 @@ export class Release {
     return runOnce({ ...this.#spec(this.pod.containers[0], 0), words });
   }
 
-  /** Rejects if an init container fails. */
+  /**
+   * Runs the init containers of pod number `ordinal`, then starts its main container. Rejects if an init container
+   * fails.
+   */
   async start(t: TestContext, ordinal: number): Promise<Container> {
     for (const init of this.pod.initContainers ?? []) await runOnce(this.#spec(init, ordinal));
     return await Container.start(t, this.#spec(this.pod.containers[0], ordinal));
@@ -111,7 +117,7 @@ export class Release {
     const { command, args, env, volumeMounts, securityContext } = container;
     const { runAsUser, runAsGroup, fsGroup } = this.pod.securityContext;
     const pod = `${this.#name}-${ordinal}`;
-    // Each start has another address on the loopback.
+    // Give the pod a new loopback IP address on every start, as Kubernetes gives a replaced pod a new IP.
     const fields = new Map([
       ["metadata.name", pod],
       ["status.podIP", `127.0.0.${++addressesUsed}`],

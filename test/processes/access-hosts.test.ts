@@ -1,4 +1,4 @@
-/** The access mode and keys apply on every host of a market, whichever host they were set on. */
+/** Tests that the access mode and API keys apply on every host of a market, whichever host they were set on. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
@@ -26,7 +26,7 @@ test("three hosts refuse anonymous callers and invalid tokens, even when the lea
   cleanUp(t, () => etcd.close());
   const [endpoint] = etcd.options.endpoints;
   const log = `etcd://${endpoint?.host}:${endpoint?.port}`;
-  // `up` treats this spelling of 127.0.0.1 as a public address.
+  // `127.1` is loopback, but `bazaar up` does not recognise that spelling, and so behaves as on a public address.
   const words = ["--host", "127.1"];
   const a = await firstHost(t, log, { words: [...words, "--access", "shop"] });
   const join = (name: string) => joinMarket(t, name, log, secretOf(a), { words });

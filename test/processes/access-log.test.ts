@@ -1,11 +1,11 @@
-/** `--print json` and `--access-log`, on a real market. */
+/** Tests `--print json` and `--access-log` on a market of real processes. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { BazaarClient } from "../../src/client/index.ts";
 
-test("`up` prints only JSON lines, which link a request's id to its key and its order", async (t) => {
+test("with JSON output and the access log on, each request's log line has its request id, API key id and order number", async (t) => {
   const market = await Market.start({
     ...{ orders: 1, catalogs: 0, isReadyWhen: /"event":"ready"/, words: ["--access", "shop"] },
     environment: { BAZAAR_PRINT: "json", BAZAAR_ACCESS_LOG: "true", BAZAAR_TOKEN: "sesame" },
@@ -26,7 +26,7 @@ test("`up` prints only JSON lines, which link a request's id to its key and its 
   const placed = await shop.order({ name: "FishCo", quantity: 1, customer: "zoe" });
   assert.equal(placed.kind, "placed");
 
-  // The last lines are printed although the market stops at once.
+  // Stop right after the order, to check that buffered log lines are still printed at shutdown.
   await market.stop();
   const { time, ms, ...record } = records().find(({ id }) => id === "from-the-proxy") ?? {};
   assert.deepEqual(record, {
@@ -36,6 +36,6 @@ test("`up` prints only JSON lines, which link a request's id to its key and its 
   });
   assert.ok(records().some(({ process, state }) => process === "order-1" && state === "leader"));
   assert.equal(records().at(-1)?.event, "stopped");
-  // `/#` would begin the console's token.
+  // No secret or customer name may be logged. `/#` would appear in the console's URL, just before its token.
   assert.doesNotMatch(market.said, /sesame|zoe|bzk_|\/#/);
 });

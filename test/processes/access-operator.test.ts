@@ -1,4 +1,4 @@
-/** Tests local administration of a market that requires keys, without `BAZAAR_TOKEN`. */
+/** Tests that an operator on the market's own machine can administer a protected market without `BAZAAR_TOKEN`. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { renameSync, writeFileSync } from "node:fs";
@@ -13,7 +13,9 @@ import { cleanUp, startMarket } from "./market.test-support.ts";
 
 const small = { orders: 1, catalogs: 0 };
 
-/** Starts a console with all rights. Returns a function that calls it as its page does. */
+/**
+ * Starts `bazaar console` with all permissions. Returns a function that sends API requests to it, as the browser would.
+ */
 async function openConsole(t: TestContext, { data }: Market) {
   const words = ["console", "--control", "--lab", "--port", "0", "--data", data];
   const child = spawn(process.execPath, [entry, ...words]);
@@ -26,33 +28,36 @@ async function openConsole(t: TestContext, { data }: Market) {
   return (path: string, request: Request = {}) => call(`${url}api/${path}`, { ...request, token });
 }
 
-test("a market is set to require keys, restarted and restored", async (t) => {
+test("a market that is switched to private access stays private after a restart and after a restore", async (t) => {
   const market = await startMarket(t, { ...small, frontends: 2 });
 
-  await t.test("an open market behind a proxy warns once, until it requires keys", async () => {
-    const urls = await market.frontendUrls();
-    await eventually("both front-ends to warn", async () => {
-      for (const url of urls)
-        await (await fetch(`${url}/stocks`, { headers: { "x-forwarded-for": "192.0.2.1" } })).text();
-      return (await market.processes("frontend")).every(({ warnings = [] }) => warnings.length > 0);
-    });
-    const warning = /The market is open, and requests come through a proxy/g;
-    const status = await stdoutOf(market, "status");
-    assert.match(status, /^access: open$/m);
-    assert.deepEqual([status.match(warning)?.length, market.said.match(warning)?.length], [1, 1]);
-    await stdoutOf(market, "access", "private");
-    const closed = await stdoutOf(market, "status");
-    assert.match(closed, /^access: private$/m);
-    assert.doesNotMatch(closed, warning);
-  });
+  await t.test(
+    "an open market that gets requests through a proxy prints one warning, which disappears when it is made private",
+    async () => {
+      const urls = await market.frontendUrls();
+      await eventually("both front-ends to warn", async () => {
+        for (const url of urls)
+          await (await fetch(`${url}/stocks`, { headers: { "x-forwarded-for": "192.0.2.1" } })).text();
+        return (await market.processes("frontend")).every(({ warnings = [] }) => warnings.length > 0);
+      });
+      const warning = /The market is open, and requests come through a proxy/g;
+      const status = await stdoutOf(market, "status");
+      assert.match(status, /^access: open$/m);
+      assert.deepEqual([status.match(warning)?.length, market.said.match(warning)?.length], [1, 1]);
+      await stdoutOf(market, "access", "private");
+      const closed = await stdoutOf(market, "status");
+      assert.match(closed, /^access: private$/m);
+      assert.doesNotMatch(closed, warning);
+    },
+  );
 
   await t.test(
-    "`up` without --access keeps the access mode, and a console survives the restart",
+    "restarting without --access keeps the market private, and a running console still works afterwards",
     async () => {
       const ask = await openConsole(t, market);
       assert.equal(outcome(await ask("market/stocks")), "200");
       await market.stop();
-      // A start on a public address leaves such a file.
+      // Plant a stale token file, as an earlier start on a public address would have left behind.
       writeFileSync(join(market.data, "token"), "no longer valid\n");
       await market.up(small);
       assert.match(market.said, /^access +private: /m);
@@ -61,7 +66,7 @@ test("a market is set to require keys, restarted and restored", async (t) => {
       assert.equal((await ask("market/keys", { body: { name: "mine", scopes: ["admin"] } })).status, 404);
       dataOf(await ask("market/orders/0"));
       assert.equal((await ask("lab/lesson", { body: { number: 1 } })).status, 200);
-      // The lesson has killed every process.
+      // Lesson 1 kills every process, so wait until the market is ready again.
       await eventually(
         "the restart",
         async () => (await call(`${market.url}/readyz`).catch(() => undefined))?.status === 200,
@@ -69,23 +74,26 @@ test("a market is set to require keys, restarted and restored", async (t) => {
     },
   );
 
-  await t.test("the subcommands for keys and access work", async () => {
-    writeFileSync(market.file("items.csv"), "name,price,quantity\nNewCo,2,7\n");
-    await stdoutOf(market, "import", market.file("items.csv"));
-    const [items, shopped, lesson] = await Promise.all([
-      stdoutOf(market, "export", "items"),
-      stdoutOf(market, "shop", "--iterations", "4"),
-      stdoutOf(market, "lesson", "1"),
-      stdoutOf(market, "webhook", "list"),
-      stdoutOf(market, "forget-customer", "ann"),
-      stdoutOf(market, "check"),
-    ]);
-    assert.match(items, /NewCo/);
-    assert.match(shopped, /verified: every order placed is there/);
-    assert.match(lesson, /You have seen lesson 1/);
-  });
+  await t.test(
+    "local subcommands such as import, export, shop and check work on a private market without an API key",
+    async () => {
+      writeFileSync(market.file("items.csv"), "name,price,quantity\nNewCo,2,7\n");
+      await stdoutOf(market, "import", market.file("items.csv"));
+      const [items, shopped, lesson] = await Promise.all([
+        stdoutOf(market, "export", "items"),
+        stdoutOf(market, "shop", "--iterations", "4"),
+        stdoutOf(market, "lesson", "1"),
+        stdoutOf(market, "webhook", "list"),
+        stdoutOf(market, "forget-customer", "ann"),
+        stdoutOf(market, "check"),
+      ]);
+      assert.match(items, /NewCo/);
+      assert.match(shopped, /verified: every order placed is there/);
+      assert.match(lesson, /You have seen lesson 1/);
+    },
+  );
 
-  await t.test("restored keys stay suspended until `key resume`", async () => {
+  await t.test("after a restore, API keys are suspended until the operator runs `key resume`", async () => {
     const key = await addKey(market, "web");
     await stdoutOf(market, "backup", market.file("backup"));
     const { stdout } = await bazaar("restore", market.file("backup"), "--data", market.file("restored"));
@@ -104,7 +112,7 @@ test("a market is set to require keys, restarted and restored", async (t) => {
   });
 });
 
-test("a dialect enforces the access mode, even on routes that buy with GET", async (t) => {
+test("the access mode also applies to the pygmy dialect's routes, including the one that buys with a GET request", async (t) => {
   const market = await startMarket(t, {
     standalone: true,
     words: ["--dialect", "pygmy", "--access", "shop"],
@@ -120,7 +128,7 @@ test("a dialect enforces the access mode, even on routes that buy with GET", asy
   assert.match(await stdoutOf(market, "shop", "--dialect", "pygmy", "--iterations", "4"), /none refused/);
 });
 
-test("a market whose items are called keys keeps that path, and manages its keys under /api/-", async (t) => {
+test('if a market\'s item resource is named "keys", /keys serves the items and API keys are managed at /api/-/keys', async (t) => {
   const market = await startMarket(t, {
     standalone: true,
     definition: { name: "locksmith", resource: "keys", items: [{ name: "Skeleton", price: 3, quantity: 9 }] },

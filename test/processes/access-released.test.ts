@@ -1,6 +1,6 @@
 /**
- * A front-end of the second release knows no kinds of access, and would serve a protected market to everybody. Its
- * sources come from this repository's history, and run with the packages of this checkout.
+ * Tests that a protected market rejects front-ends of Bazaar's second release, which predate access modes and would
+ * serve everybody. That release's sources come from git history, and run with the current node_modules.
  */
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
@@ -22,7 +22,7 @@ const skip =
   spawnSync("git", ["cat-file", "-e", release], { cwd }).status !== 0 &&
   `git does not have the commit ${release}`;
 
-/** Returns the script of the release's command. */
+/** Extracts the old release from git into a temporary directory. Returns the path of its `bazaar` script. */
 function checkOut(t: TestContext): string {
   const directory = temporaryDirectory(t);
   const archive = join(directory, "release.tar");
@@ -34,7 +34,7 @@ function checkOut(t: TestContext): string {
   return join(directory, "bin/bazaar.mjs");
 }
 
-/** Starts a further front-end as a supervisor would. Resolves to its address when it listens. */
+/** Starts an extra front-end from `script`, as a supervisor would. Resolves to its URL once it listens. */
 async function startFrontend(t: TestContext, script: string, market: Market, id: number): Promise<string> {
   const host = "127.0.0.1";
   const port = await choosePort();
@@ -57,7 +57,9 @@ async function startFrontend(t: TestContext, script: string, market: Market, id:
   return url;
 }
 
-test("in shop mode, replicas and catalogs refuse a front-end of the second release", { skip }, async (t) => {
+test("once a market requires API keys for orders, replicas and catalogs refuse an old front-end that cannot enforce them", {
+  skip,
+}, async (t) => {
   const script = checkOut(t);
   const market = await startMarket(t, { orders: 1, catalogs: 1 });
   const order = { body: { name: "FishCo", quantity: 1 } };

@@ -1,6 +1,6 @@
 /**
- * A `shop` market refuses anonymous callers, hoarders and invalid tokens while honest buyers buy. One market serves all
- * tests.
+ * Tests that a market in `shop` access mode refuses anonymous orders, hoarding and invalid tokens, while it serves
+ * honest buyers. All tests in this file share one market.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -70,7 +70,7 @@ test("dishonest buyers cannot skip payment, hoard or use another buyer's limit, 
   assert.equal(outcome(rest), "200", "ann has all of her allowance left");
 });
 
-test("a buyer cannot keep an item by holding it again and again", async () => {
+test("a buyer cannot block an item's stock indefinitely by placing a new hold whenever the last one expires", async () => {
   const { url } = market();
   const token = await buyerToken(await addKey(market(), "app"), "mallory");
   const limit = (secondsPerItem: number) =>
@@ -88,7 +88,7 @@ test("a buyer cannot keep an item by holding it again and again", async () => {
   dataOf(await limit(1_800));
 });
 
-test("invalid tokens are refused, even by a front-end paused during the revocation and after a failover", async () => {
+test("a revoked API key is refused at every front-end, even one paused during the revocation, and after a leader failover", async () => {
   const [valid, revoked] = await Promise.all([addKey(market(), "new"), addKey(market(), "old")]);
   const urls = await market().frontendUrls();
   const [awake = "", asleep = ""] = urls;
@@ -98,8 +98,8 @@ test("invalid tokens are refused, even by a front-end paused during the revocati
 
   await market().pause("frontend-2");
   dataOf(await call(`${awake}/keys/${revoked.id}`, { method: "DELETE", token: operator }));
-  // These requests queue at the paused front-end, which may read them before it learns of the revocation. Only
-  // front-ends authorise reads.
+  // These reads wait in the paused front-end's socket, so it may see them before it learns of the revocation. Reads are
+  // the risky case, because only the front-end checks their authorisation.
   const waiting = soonInvalid.map((token) => call(`${asleep}/orders?customer=trudy`, { token }));
   assert.equal(await holdOutcome(awake, revoked.secret), "401 invalid-token");
   await market().resume("frontend-2");
@@ -111,7 +111,7 @@ test("invalid tokens are refused, even by a front-end paused during the revocati
   assert.equal(await holdOutcome(awake, revoked.secret), "401 invalid-token");
 });
 
-test("a restarted front-end keeps the access mode, and still requires keys while all replicas are down", async () => {
+test("a front-end that restarts while all replicas are down still refuses requests without an API key", async () => {
   await stdoutOf(market(), "access", "private");
   const [url = ""] = await market().frontendUrls();
   const restart = async (): Promise<void> => {

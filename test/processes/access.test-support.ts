@@ -1,4 +1,4 @@
-/** Keys and buyers' tokens for markets of real processes. */
+/** Helpers that create API keys and buyer tokens for tests with real processes. */
 import assert from "node:assert/strict";
 import { SignJWT, UnsecuredJWT } from "jose";
 import { type Answer, call } from "../../lab/harness/http.ts";
@@ -24,14 +24,14 @@ export async function addKey(market: Market, name: string): Promise<Key> {
   return JSON.parse(await stdoutOf(market, "key", "add", name, "--scope", "checkout", "--json"));
 }
 
-/** `expiresIn`: seconds from now. */
+/** Signs a buyer's JWT for customer `sub` with an API key. The token expires `expiresIn` seconds from now. */
 export function buyerToken({ id, secret }: Key, sub: string, expiresIn = 600): Promise<string> {
   return new SignJWT({ sub, exp: Math.floor(Date.now() / 1_000) + expiresIn })
     .setProtectedHeader({ alg: "HS256", kid: `${id}` })
     .sign(Buffer.from(secret));
 }
 
-/** The status, with the reason of an error: `200`, `401 invalid-token`. */
+/** Summarises a response as its HTTP status, plus the error reason if any: `200` or `401 invalid-token`. */
 export function outcome({ status, body }: Answer): string {
   return status < 400 ? `${status}` : `${status} ${JSON.parse(body).error.reason}`;
 }
@@ -41,7 +41,9 @@ export function holdOutcome(url: string, token: string): Promise<string> {
   return call(`${url}/holds`, { body: { name: "FishCo", quantity: 1 }, token }).then(outcome);
 }
 
-/** Credentials that no front-end may accept, keyed by what is wrong with them. `revoked` is a key that the caller revokes. */
+/**
+ * Builds credentials that every front-end must refuse, keyed by their defect. The caller must revoke the key `revoked`.
+ */
 export async function invalidTokens(valid: Key, revoked: Key): Promise<Readonly<Record<string, string>>> {
   const unsigned = new UnsecuredJWT({ sub: "trudy" }).setExpirationTime("10m").encode();
   const naming = Buffer.from(JSON.stringify({ alg: "none", kid: `${valid.id}` })).toString("base64url");
@@ -57,7 +59,9 @@ export async function invalidTokens(valid: Key, revoked: Key): Promise<Readonly<
   };
 }
 
-/** Asserts that each front-end refuses all of `tokens`, and lets a buyer of the valid key hold. */
+/**
+ * Asserts that each front-end refuses all of `tokens`, but accepts a hold with a buyer token signed by the `valid` key.
+ */
 export async function assertOnlyValid(
   urls: readonly string[],
   valid: Key,

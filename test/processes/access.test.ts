@@ -1,4 +1,4 @@
-/** The access rules that a market is started with apply at every front-end. */
+/** Tests that the access flags given to `bazaar up` take effect at every front-end. */
 import assert from "node:assert/strict";
 import { renameSync } from "node:fs";
 import { test } from "node:test";
@@ -10,7 +10,7 @@ import { startMarket, succeed } from "./market.test-support.ts";
 const shop = "https://shop.example";
 const sale = { name: "FishCo", quantity: 5, type: "sell" };
 
-test("every front-end requires the token for sell orders and sends CORS headers to allowed origins", async (t) => {
+test("every front-end enforces --guard-sells, and sends CORS headers for the origins in --allow-origin", async (t) => {
   const market = await startMarket(t, {
     orders: 1,
     catalogs: 0,
@@ -30,7 +30,7 @@ test("every front-end requires the token for sell orders and sends CORS headers 
   }
 });
 
-test("a market that had a token stays protected, also when it is restored, until --no-token", async (t) => {
+test("a market once started with BAZAAR_TOKEN keeps requiring it after restarts and restores, until it is started with --no-token", async (t) => {
   const shape = { standalone: true };
   const market = await startMarket(t, { ...shape, environment: { BAZAAR_TOKEN: "sesame" } });
   const statuses = ({ url }: Market): Promise<number[]> =>

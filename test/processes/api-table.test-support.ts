@@ -1,17 +1,17 @@
 /**
- * The public API as a table: every call and every refusal, with the request to a new market and the expected reply. The
- * rows are sent in their order, so each depends on the ones before it.
+ * A table of test cases for the public API, covering every operation and every kind of refusal. Each row is a request
+ * and its expected reply. The rows are sent in order to a new market, so each may depend on earlier ones.
  */
 import { fromMinor } from "../../src/market/definition/currency.ts";
 import type { ItemDefinition, MarketDefinition } from "../../src/market/definition/definition.ts";
 
 interface RequestOptions {
-  /** A string is sent unchanged, and anything else as JSON. */
+  /** The request body. A string is sent unchanged, and anything else as JSON. */
   readonly body?: unknown;
   readonly type?: string;
   /** The idempotency key of a write. The default is a new key. */
   readonly key?: string;
-  /** Sent instead of the right token. */
+  /** A bearer token to send instead of the operator's. An empty string sends no token. */
   readonly token?: string;
 }
 
@@ -30,7 +30,7 @@ type Path = string | ((last: Reply) => string);
 
 export interface Row extends RequestOptions, ExpectedReply {
   readonly what: string;
-  /** The call's name in the API's description. */
+  /** The operation as the OpenAPI description names it, such as `POST /orders`. */
   readonly call: string;
   /** The path may depend on the reply to the previous row. */
   readonly path: Path;
@@ -82,12 +82,12 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
     const { quantity, ...item } = itemOf(id);
     return { id, ...item, price: fromMinor(item.priceMinor, "USD"), currency: "USD", quantity, volume: 0 };
   };
-  /** A line of an order, as a reply has it. */
+  /** The expected form of an order line in a reply. */
   const line = (id: number, quantity: number): object => {
     const { name, priceMinor } = itemOf(id);
     return { id, name, quantity, price: fromMinor(priceMinor, "USD"), priceMinor };
   };
-  /** A–Z are folded when names are compared; replies have the item's own spelling. */
+  /** Item names are matched case-insensitively (A–Z only), but replies use the item's stored spelling. */
   const otherSpelling = first.name.toUpperCase();
   const total = 2 * first.priceMinor;
   const placed = {
@@ -110,7 +110,7 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
   const nothing = { name: "Nothing", quantity: 1 };
   const manyOrders = (count: number) => ({ orders: new Array(count).fill(nothing) });
   const sells = sides.includes("sell");
-  /** The number of the last order once the single orders were placed. */
+  /** The number of the last order that the `placing` rows create. */
   const last = sells ? 3 : 2;
 
   const reads: readonly Row[] = [
@@ -421,7 +421,7 @@ export function apiTable(definition: MarketDefinition, isStandalone = false): re
     changeProduct("a missing product", "/product-groups/Nothing", noProduct, { body: { retired: true } }),
     lookUpProduct("a product", "/product-groups/air", product),
     lookUpProduct("a missing product", "/product-groups/Nothing", noProduct),
-    // A stream never ends, so successful streams are tested in live-stock.test.ts.
+    // Only errors of `GET /live` are tested here, because a successful stream never ends. See live-stock.test.ts.
     rowsOf("GET /live")("the live stock of a missing product", "/live?product=Nothing", noProduct),
     rowsOf("GET /live")("the live stock of nothing", "/live", malformed),
     transfer("a transfer", "/transfers", shows(moved(1)), { body: moved(1) }),

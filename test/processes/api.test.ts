@@ -1,6 +1,6 @@
 /**
- * Every call of the API and every refusal, over real HTTP, in every built-in market. Each request is repeated under
- * `/api`, where a read must return the same data and a write must not apply twice.
+ * Tests every API operation and every kind of refusal over real HTTP, in every built-in market. Each request is then
+ * repeated with the `/api` path prefix: a read must return the same data, and a write must not be applied twice.
  */
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
@@ -23,7 +23,9 @@ interface Body {
 
 const bodyOf = ({ body }: Answer): Body => JSON.parse(body) as Body;
 
-/** Sends the table's requests, and records which operations and refusals were covered. */
+/**
+ * Sends the rows of the API test table, checks each reply, and records which operations and refusal reasons occurred.
+ */
 class Asker {
   readonly #market: Market;
   readonly calls = new Set<string>();
@@ -67,7 +69,9 @@ class Asker {
     this.#last = body;
   }
 
-  /** Only a request that reached the market has a position header. */
+  /**
+   * Checks the position, timing, cache and idempotency headers. Only replies decided by the market's state have them.
+   */
   #checkHeaders({ call: what, status }: Row, { headers }: Answer, key: string | undefined): void {
     const decided = status === 200 || status === 404 || status === 409;
     const market = !/leader|caller|cluster|livez|readyz|metrics|openapi|forget|import|queue/.test(what);
@@ -92,7 +96,7 @@ function started(t: TestContext, options: MarketOptions): Promise<Market> {
   return startMarket(t, { orders: 1, catalogs: 1, environment: { BAZAAR_TOKEN: token }, ...options });
 }
 
-/** A read that names a position waits until it is reached. */
+/** Checks that reads with `?atLeast=POSITION` wait until the market reaches that log position, and then succeed. */
 async function waitForPosition(market: Market, { resource, items }: MarketDefinition): Promise<void> {
   const order = { body: { name: items[2]?.name, quantity: 1 } };
   const { headers } = await call(`${market.url}/orders`, order);
@@ -103,10 +107,15 @@ async function waitForPosition(market: Market, { resource, items }: MarketDefini
   for (const answer of await Promise.all(reading)) assert.equal(answer.status, 200, answer.body);
 }
 
-/** This is more concurrent large batches than the front-end will queue. */
+/**
+ * The number of maximum-size batches sent at once to overload the front-end. It is more than the front-end will queue.
+ */
 const batchesRefused = 24;
 
-/** Provokes the errors for an unknown outcome, overload and unavailability. The only replica is killed in the process. */
+/**
+ * Provokes 504 (outcome unknown), 429 (overload) and 503 (unavailable), and returns their reasons. Kills the only
+ * replica.
+ */
 async function refuseForWantOfService(market: Market, { items }: MarketDefinition): Promise<string[]> {
   const url = `${market.url}/orders`;
   const order = { name: items[0]?.name, quantity: 1 };
@@ -132,7 +141,7 @@ async function refuseForWantOfService(market: Market, { items }: MarketDefinitio
   return [...answers, unavailable].flatMap((answer) => bodyOf(answer).error?.reason ?? []);
 }
 
-/** The refusals that the API's description lists. */
+/** The refusal reasons that the OpenAPI description lists. The test must provoke each of them. */
 const refusals = [
   "malformed",
   "unauthorized",
@@ -169,16 +178,19 @@ const refusals = [
   "outcome-unknown",
 ] as const;
 
-/** The short form tries one market that takes orders of both types, and one that only sells. */
+/**
+ * A full-depth run tests every built-in market. A normal run tests `stocks` (buy and sell orders) and `toys` (buy
+ * only).
+ */
 const markets = [...builtinMarkets].filter(([name]) => isFullDepth || name === "stocks" || name === "toys");
 
 // These tests mostly wait for deadlines, so running them concurrently takes no longer than running one.
-describe("the API", { concurrency: true }, () => {
+describe("the HTTP API", { concurrency: true }, () => {
   for (const [name, definition] of markets) {
     const isStandalone = name === "toys";
-    test(`of the ${isStandalone ? "standalone " : ""}market ${name} answers every call as documented, and refuses invalid calls`, async (t) => {
+    test(`the ${isStandalone ? "standalone " : ""}market ${name} answers every API operation as documented, and refuses invalid requests`, async (t) => {
       const market = await started(t, {
-        // A restock rule would refill the table's sold-out item at an unknown moment.
+        // Disable automatic restocking, which would refill the table's sold-out item at an unpredictable moment.
         definition: { ...definition, restock: undefined },
         ...(isStandalone && { catalogs: 0, words: ["--standalone"] }),
       });
@@ -210,7 +222,7 @@ describe("the API", { concurrency: true }, () => {
         waitForPosition(market, definition),
       );
       assert.equal(await market.differences("--deep"), "");
-      // The replica of a standalone market cannot be paused.
+      // The outage test pauses the replica, which is impossible in a single-process market.
       if (isStandalone || (name !== "stocks" && !isFullDepth)) return;
       await t.test(
         "an unavailable or overloaded market says whether a request may have taken effect",

@@ -9,7 +9,7 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { caughtUp, waitForArchiveReport } from "./archive.test-support.ts";
 import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
-test("`archive copy` repairs a truncated segment, and a vanished folder awaits `archive acknowledge`", async (t) => {
+test("`archive copy` makes an archive with a truncated segment restorable again, and its warnings last until `archive acknowledge`", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const buy = async (): Promise<void> => {

@@ -1,4 +1,4 @@
-/** End-to-end tests with a misbehaving S3. src/storage/archive/shipping tests the individual faults. */
+/** End-to-end tests of archiving to a faulty mock S3. src/storage/archive/shipping tests each fault separately. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -11,7 +11,7 @@ import { MockS3 } from "../../src/storage/archive/objects/mock-s3.test-support.t
 import { caughtUp } from "./archive.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-test("an S3 archive copes with 403 for missing objects, rotated credentials, a hang at shutdown and an outage during a restore", async (t) => {
+test("an S3 archive loses no order despite 403 replies for missing objects, rotated credentials, hanging requests and an outage", async (t) => {
   const s3 = await MockS3.start();
   cleanUp(t, () => s3.close());
   s3.hidesMissingKeys = true;
@@ -41,7 +41,8 @@ test("an S3 archive copes with 403 for missing objects, rotated credentials, a h
   await buy();
   await market.stop();
 
-  // Six failures take at least three seconds, which is longer than a running market tries.
+  // Six failed reads take at least three seconds of retries. A running market would give up sooner, but `restore` must
+  // not.
   let failures = 6;
   s3.fault = ({ method }) => {
     if (method !== "GET" || failures-- <= 0) return undefined;

@@ -12,7 +12,9 @@ import { eventually } from "../../lab/harness/wait.ts";
 import type { ArchiveStatus } from "../../src/protocol/archive.ts";
 import { isFullDepth, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-/** Waits until the report of the leader, or of the replica of `host`, satisfies `holds`. */
+/**
+ * Waits until the archive status reported by the leader (or by a replica on `host`) satisfies the predicate `holds`.
+ */
 export function waitForArchiveReport(
   market: Market,
   holds: (status: ArchiveStatus) => unknown,
@@ -32,8 +34,8 @@ export const caughtUp = (market: Market): Promise<ArchiveStatus> =>
   waitForArchiveReport(market, ({ isRestorable, lagMs, problem }) => isRestorable && lagMs === 0 && !problem);
 
 /**
- * Backdates the archive's files, which shortens the 75 s that `--auto-restore` waits to be sure that the market has
- * stopped.
+ * Moves the timestamps in the archive's file names into the past. Otherwise `--auto-restore` would wait 75 s to be sure
+ * that the archived market is no longer running.
  */
 export function backdateArchive(archive: string, byMs = 100_000): void {
   for (const path of globSync([`${archive}/*/log/*/*/*.gz`, `${archive}/*/copies/*/done-*`]))
@@ -43,7 +45,10 @@ export function backdateArchive(archive: string, byMs = 100_000): void {
     );
 }
 
-/** Restores, and starts the result. `said`: the output of `restore`. */
+/**
+ * Runs `bazaar restore` with `words`, and starts the restored market. Returns the market and the command's output
+ * (`said`).
+ */
 export async function startRestored(t: TestContext, words: readonly string[], options: MarketOptions = {}) {
   const directory = join(temporaryDirectory(t), "data");
   const { code, stdout, stderr } = await bazaar("restore", ...words, "--orders", "1", "--data", directory);
@@ -56,13 +61,13 @@ export async function startRestored(t: TestContext, words: readonly string[], op
   return { market, said: stdout + stderr };
 }
 
-/** Starts eight buyers, who retry an order until it is acknowledged. */
+/** Starts eight concurrent buyers that place orders until stopped, retrying each order until it is acknowledged. */
 function buy(hosts: readonly Market[]) {
   const acknowledged: { number: unknown; reference: string; atMs: number }[] = [];
   let isOver = false;
   const buyers = Array.from({ length: 8 }, async (_, buyer) => {
     for (let i = 0; !isOver; ) {
-      // Buyers without pauses would take the processors from the other tests.
+      // In a normal test run, pause between orders to leave CPU time for the tests that run in parallel.
       if (!isFullDepth) await sleep(80);
       const reference = `buyer-${buyer}-${i}`;
       const body = { name: "FishCo", quantity: 1, type: i % 2 === 0 ? "sell" : "buy", reference };
@@ -81,10 +86,11 @@ function buy(hosts: readonly Market[]) {
 }
 
 /**
- * Kills leaders under load, and then every process at once. Deletes the data, and restores from `location`. The result
- * must have every order that `status` said was archived. The promised five seconds hold only on a machine that is not
- * overloaded, so they are checked at full depth, where this runs alone. `host` selects the archive if each host has its
- * own.
+ * Kills leaders under load, then kills every process at once, deletes the data, and restores from the archive at
+ * `location`. The restored market must have every order that `status` had reported as archived.
+ *
+ * The promise that at most five seconds of orders are lost needs a machine that is not overloaded, so it is checked
+ * only in a full-depth run, where this test runs alone. If each host has its own archive, `host` selects one.
  */
 export async function checkRestoreAfterTotalLoss(
   t: TestContext,
@@ -114,7 +120,8 @@ export async function checkRestoreAfterTotalLoss(
     );
     archivedMs = Date.now();
     archivedMs -= (await waitForArchiveReport(first, () => true, host)).lagMs;
-    // This is the worst moment to kill the leader: the other replicas must archive the entries that it had not.
+    // Kill the leader just before the total loss: the other replicas must archive the entries that it had not archived
+    // yet.
     await first.strikeLeader("kill");
     await more();
     const { processes } = await first.status();

@@ -14,7 +14,7 @@ import {
 import { Ledger } from "./ledger.test-support.ts";
 import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
-test("a market whose data is deleted under load comes back from its archive", async (t) => {
+test("a market that loses all its data under load is restored from its archive with every archived order", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { catalogs: 0, words: ["--archive", archive] });
   const original = market.cluster;
@@ -31,7 +31,7 @@ test("a market whose data is deleted under load comes back from its archive", as
   assert.equal(again.code, 0, again.stderr);
 });
 
-test("a restore to just before a wrong import has the old prices, but the latest security settings", async (t) => {
+test("a restore to just before a wrong import brings back the old prices, but keeps later key revocations and erasures", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const buy = async (customer: string) =>
@@ -93,17 +93,20 @@ test("a restore to just before a wrong import has the old prices, but the latest
     assert.equal(await earlier.differences("--deep"), "");
   });
 
-  await t.test("archive damage is detected, and the last restorable time is reported", async () => {
-    const last = globSync(join(archive, "*/log/*/*/*.gz")).sort().at(-1) ?? "";
-    writeFileSync(last, readFileSync(last).subarray(0, -1));
-    const { code, stdout, stderr } = await bazaar("restore", archive, "--check");
-    assert.equal(code, 3);
-    assert.match(stdout, /^damaged +log\//m);
-    const until = /--until (\S+Z)/.exec(stderr)?.[1] ?? assert.fail(stderr);
-    const partly = await bazaar("restore", archive, "--until", until, "--data", market.file("partly"));
-    assert.equal(partly.code, 0, partly.stderr);
-    assert.match(partly.stderr, /Warning: The archive cannot be read beyond/);
-  });
+  await t.test(
+    "`restore --check` detects a damaged archive, and reports the last time to which it can be restored",
+    async () => {
+      const last = globSync(join(archive, "*/log/*/*/*.gz")).sort().at(-1) ?? "";
+      writeFileSync(last, readFileSync(last).subarray(0, -1));
+      const { code, stdout, stderr } = await bazaar("restore", archive, "--check");
+      assert.equal(code, 3);
+      assert.match(stdout, /^damaged +log\//m);
+      const until = /--until (\S+Z)/.exec(stderr)?.[1] ?? assert.fail(stderr);
+      const partly = await bazaar("restore", archive, "--until", until, "--data", market.file("partly"));
+      assert.equal(partly.code, 0, partly.stderr);
+      assert.match(partly.stderr, /Warning: The archive cannot be read beyond/);
+    },
+  );
 });
 
 test("orders continue while the archive is unavailable, and the archive catches up afterwards", async (t) => {
@@ -134,7 +137,8 @@ test("orders continue while the archive is unavailable, and the archive catches 
   await caughtUp(market);
   assert.equal(await restorable(), "2");
 
-  // The test places more orders than the log can keep, and then none.
+  // While the archive is away, place so many orders that the log is compacted past unarchived entries. That leaves a
+  // gap.
   renameSync(archive, `${archive}.away`);
   const timeline = await market.watch();
   const { lastIndex = 0 } = await market.process("order-1");

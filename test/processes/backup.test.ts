@@ -1,6 +1,7 @@
 /**
- * `export` gives the same bytes from every replica, and `backup` everything that was acknowledged before it began,
- * while orders continue and leaders die. `restore` creates a market that continues without what came afterwards.
+ * Tests `export`, `backup` and `restore` while orders continue and leaders are killed. Every replica must export the
+ * same bytes. A backup must contain every order acknowledged before it began. A restored market must work, without the
+ * orders placed after the backup.
  */
 import assert from "node:assert/strict";
 import {
@@ -37,17 +38,18 @@ async function placed(market: Market, orders: number): Promise<void> {
   await eventually(`${orders} orders`, async () => (await ordersOf(market)) >= orders);
 }
 
-/** All orders in the state that they had at this position. */
+/** Returns the CSV export of the replica `name`: all orders as they were at log position `position`. */
 async function exported(market: Market, name: string, position: number | string): Promise<string> {
   const { code, stdout, stderr } = await market.run("export", name, "--through", `${position}`);
   assert.equal(code, 0, stderr);
   return stdout;
 }
 
-test("exports are equal, and a backup under load has every order acknowledged before it", async (t) => {
+test("a backup taken under load and during a failover restores every order acknowledged before it began", async (t) => {
   const market = await startMarket(t, { catalogs: 0 });
   const early = await order(market, "early");
-  // Only ticks precede this position, and an idle replica would not flush them to its database in time.
+  // Export at a position that only ticks will reach. An idle replica does not flush ticks promptly, so `export` must
+  // force it.
   assert.match(await exported(market, "order-1", positionOf(early) + 4), /FishCo/);
   const ordersMin = isFullDepth ? 400 : 100;
   const shopping = market.run("shop", "--iterations", `${isFullDepth ? 150 : 40}`, "--clients", "8");
@@ -57,31 +59,36 @@ test("exports are equal, and a backup under load has every order acknowledged be
   assert.equal(cancelled.status, 200);
   await placed(market, ordersMin);
 
-  await t.test("every replica exports the same bytes, even a killed or stopped replica", async () => {
-    const { processes } = await market.untilHealthy();
-    const through = Math.max(...processes.map(({ role, position = 0 }) => (role === "order" ? position : 0)));
-    const replicas = ["order-1", "order-2", "order-3", "leader"];
-    const [first = "", ...others] = await Promise.all(
-      replicas.map((name) => exported(market, name, through)),
-    );
-    for (const [i, other] of others.entries()) assert.ok(other === first, `${replicas[i + 1]} differs`);
-    const [header = "", ...rows] = first.trimEnd().split("\r\n");
-    assert.match(header, /^order_number,line,position,at,/);
-    assert.ok(rows.length >= ordersMin, `${rows.length} rows`);
-    const numbers = rows.map((row) => Number(row.split(",")[0]));
-    assert.deepEqual(numbers, [...rows.keys()], "these orders have one line each, and none is missing");
+  await t.test(
+    "every replica exports identical bytes for the same log position, even after it was killed or while it is stopped",
+    async () => {
+      const { processes } = await market.untilHealthy();
+      const through = Math.max(
+        ...processes.map(({ role, position = 0 }) => (role === "order" ? position : 0)),
+      );
+      const replicas = ["order-1", "order-2", "order-3", "leader"];
+      const [first = "", ...others] = await Promise.all(
+        replicas.map((name) => exported(market, name, through)),
+      );
+      for (const [i, other] of others.entries()) assert.ok(other === first, `${replicas[i + 1]} differs`);
+      const [header = "", ...rows] = first.trimEnd().split("\r\n");
+      assert.match(header, /^order_number,line,position,at,/);
+      assert.ok(rows.length >= ordersMin, `${rows.length} rows`);
+      const numbers = rows.map((row) => Number(row.split(",")[0]));
+      assert.deepEqual(numbers, [...rows.keys()], "these orders have one line each, and none is missing");
 
-    const at = positionOf(cancelled);
-    const statusAt = async (position: number) =>
-      (await exported(market, "order-3", position)).split("\r\n")[1]?.split(",")[5];
-    assert.deepEqual([await statusAt(at - 1), await statusAt(at)], ["filled", "cancelled"]);
-    await market.hold("order-2");
-    assert.ok((await exported(market, "order-2", through)) === first);
-    await market.start("order-2");
-    const later = await market.run("export", "order-2", "--through", "99999999");
-    assert.equal(later.code, 1);
-    assert.match(later.stderr, /ends at position \d+, before 99999999/);
-  });
+      const at = positionOf(cancelled);
+      const statusAt = async (position: number) =>
+        (await exported(market, "order-3", position)).split("\r\n")[1]?.split(",")[5];
+      assert.deepEqual([await statusAt(at - 1), await statusAt(at)], ["filled", "cancelled"]);
+      await market.hold("order-2");
+      assert.ok((await exported(market, "order-2", through)) === first);
+      await market.start("order-2");
+      const later = await market.run("export", "order-2", "--through", "99999999");
+      assert.equal(later.code, 1);
+      assert.match(later.stderr, /ends at position \d+, before 99999999/);
+    },
+  );
 
   const acknowledged = await order(market);
   const file = market.file("market.bak");
@@ -115,12 +122,14 @@ test("exports are equal, and a backup under load has every order acknowledged be
   assert.equal(dataOf(first).number, Number(orders));
   const known = await call(`${next.url}/orders?customer=Ada&atLeast=${positionOf(first)}`);
   assert.match(known.body, new RegExp(`^{"data":\\[{"number":${orders},`));
-  // The restored replicas' databases come from the backup, and not from the log.
+  // Check that the restored replicas agree and survive a restart, although their databases came from a backup, not the
+  // log.
   await next.untilHealthy();
   assert.equal(await next.differences("--deep"), "");
   await next.kill("order-1", "order-2", "order-3");
   await next.untilHealthy();
-  // This replica cannot rebuild from the log, because no log has the entries from before the restore.
+  // A replica that loses its data now needs a copy of a peer's state, because no log has the entries before the
+  // restore.
   await next.hold("order-1");
   rmSync(next.replicaDirectory("order-1"), { recursive: true });
   await next.start("order-1");
@@ -128,7 +137,7 @@ test("exports are equal, and a backup under load has every order acknowledged be
   assert.equal((await call(`${next.url}/orders/${orders}`)).status, 200);
 });
 
-test("a backup overwrites a file only on request, and an interrupted restore starts over", async (t) => {
+test("`backup` overwrites an existing file only with --force, and an interrupted `restore` can be run again", async (t) => {
   const market = await startMarket(t, { standalone: true });
   await order(market, "mine");
   const file = market.file("one.bak");
@@ -169,7 +178,7 @@ test("a backup overwrites a file only on request, and an interrupted restore sta
   const started = await bazaar("up", "--data", directory, "--port", "0");
   assert.equal(started.code, 2);
   assert.match(started.stderr, /A restore into .* was interrupted/);
-  // The test above restores three replicas.
+  // A normal run restores only one replica to save time, because the previous test already restores three.
   const replicas = isFullDepth ? 3 : 1;
   const restored = await bazaar("restore", file, "--data", directory, "--orders", `${replicas}`);
   assert.equal(restored.code, 0, restored.stderr);

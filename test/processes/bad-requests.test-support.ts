@@ -1,4 +1,4 @@
-/** The table of bad requests, as bytes. */
+/** A table of malformed and invalid HTTP requests with their expected statuses, sent as raw bytes. */
 import { sendRaw } from "../../lab/harness/http.ts";
 
 export interface BadRequest {
@@ -8,7 +8,7 @@ export interface BadRequest {
   readonly path?: string;
   readonly headers?: readonly string[];
   readonly body?: string | Buffer;
-  /** A raw request, which is sent instead of the fields above. */
+  /** The complete text of the request. If set, `method`, `path`, `headers` and `body` are ignored. */
   readonly raw?: string;
 }
 

@@ -1,4 +1,4 @@
-/** A real browser for tests, and what counts as an error of a page. */
+/** Launches Chromium for browser tests, and collects the errors that occur in a page. */
 
 import assert from "node:assert/strict";
 import type { Browser, Page } from "playwright-core";
@@ -6,13 +6,16 @@ import { findProgram } from "../../scripts/debian-tools.ts";
 import { buildPages } from "../../scripts/pages.ts";
 import { present } from "../../src/lib/assert.ts";
 
-/** Debian's Chromium, because a browser from a registry would not get its security updates. The headless shell costs less. */
+/**
+ * Uses the system's Chromium, which gets security updates, unlike a copy from npm. The lighter headless shell is
+ * preferred.
+ */
 const executablePath = findProgram("chromium-headless-shell") ?? findProgram("chromium");
 
-/** Why tests in a browser are skipped, if they are. */
+/** The reason to skip browser tests, or `false` if Chromium is installed. */
 export const withoutChromium = executablePath === undefined && "chromium is not installed";
 
-/** Builds the pages first, so that a test sees the current sources and not those of the last `npm ci`. */
+/** Rebuilds the web pages, so that tests see the current sources, and then launches Chromium. */
 export async function launchChromium(): Promise<Browser> {
   await buildPages();
   const { chromium } = await import("playwright-core");
@@ -30,9 +33,9 @@ export async function launchChromium(): Promise<Browser> {
 }
 
 /**
- * Adds to `wrong` whatever goes wrong in the page from now on: exceptions, errors in its console, dialogs, failed
- * requests, and requests to another origin than that of `address` or `otherOrigins`. `expectsRefusals`: failed requests
- * do not count.
+ * From now on, appends each of the page's errors to `wrong`: exceptions, console errors, unexpected dialogs, failed
+ * requests, and requests to origins other than that of `address` and `otherOrigins`. With `expectsRefusals`, failed
+ * requests are not errors.
  */
 export function watchPage(
   page: Page,
@@ -61,12 +64,15 @@ export function watchPage(
   });
   page.on("requestfailed", (request) => {
     const why = request.failure()?.errorText;
-    // The browser aborts what is under way when a page is left.
+    // ERR_ABORTED is harmless: the browser aborts pending requests when it navigates away from a page.
     if (!expectsRefusals && why !== "net::ERR_ABORTED") note(`${request.url()} failed: ${why}`);
   });
 }
 
-/** Runs axe-core in the page. The policy of the page allows no other script, so it is evaluated by the test. */
+/**
+ * Asserts that axe-core finds no accessibility violation. It is injected with `evaluate`, because the page's CSP blocks
+ * scripts.
+ */
 export async function assertAccessible(page: Page, screen: string): Promise<void> {
   const { default: axe } = await import("axe-core");
   if (!(await page.evaluate("'axe' in globalThis"))) await page.evaluate(axe.source);
@@ -78,7 +84,7 @@ export async function assertAccessible(page: Page, screen: string): Promise<void
         ): Promise<{ violations: { id: string; nodes: { html: string; failureSummary: string }[] }[] }>;
       };
     };
-    // All rules still run, but axe does not describe each element that passes them.
+    // `resultTypes` saves time: all rules still run, but axe describes only the elements that violate them.
     return (await runner.run({ resultTypes: ["violations"] })).violations.map(
       ({ id, nodes }) => `${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`,
     );

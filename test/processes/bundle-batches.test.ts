@@ -1,4 +1,7 @@
-/** Batches whose lines are bundles: their work depends on the market, so front-end and leader measure it together. */
+/**
+ * Tests the size limit for batches of bundle orders. A batch's cost depends on how many components its bundles have,
+ * which only the leader knows, so the front-end cannot enforce the limit alone.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
@@ -25,14 +28,14 @@ async function makeBundle(name: string): Promise<void> {
   dataOf(await call(`${market().url}/goods/${name}`, { method: "PATCH", body: { uses } }));
 }
 
-test("a batch that was accepted is not refused when it is repeated after its items have become bundles", async () => {
+test("repeating an accepted batch returns its stored reply, even if its items have since become bundles that exceed the size limit", async () => {
   const first = dataOf(await batch(1, 2_331, "early"));
   await makeBundle("Box");
   assert.equal((await batch(1, 2_331, "late")).status, 413);
   assert.deepEqual(dataOf(await batch(1, 2_331, "early"))[0], first[0]);
 });
 
-test("a batch with too many parts is refused before any order is placed, and its key stays unused", async () => {
+test("a batch whose bundles have too many components is refused with 413, places no order, and leaves its idempotency key unused", async () => {
   await makeBundle("Crate");
   for (const key of [undefined, "large"]) {
     const { status, body } = await batch(2, 3_800, key);

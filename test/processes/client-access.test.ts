@@ -1,4 +1,7 @@
-/** The client library in a `shop` market with a custom item path: with keys, as a buyer, over TLS, and in a browser. */
+/**
+ * Tests the client library against a market in `shop` access mode: with API keys, as a buyer, over TLS, and in a
+ * browser.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -51,7 +54,7 @@ async function listen(t: TestContext, server: Server, port = 0): Promise<number>
   return (server.address() as AddressInfo).port;
 }
 
-test("an admin manages keys and access, and the feed shows these changes", async (t) => {
+test("with the client library, an admin manages API keys and access settings, and the change feed reports these changes", async (t) => {
   const admin = connect(t, { token: operatorToken });
   const { id, secret } = await addKey(t, "read");
   const reader = connect(t, { token: secret });
@@ -72,7 +75,7 @@ test("an admin manages keys and access, and the feed shows these changes", async
   ]);
 });
 
-test("`stock` and `checkout` keys change the stock, and the feed has their names and notes", async (t) => {
+test("the change feed attributes each stock change to the API key that made it, and includes its note", async (t) => {
   const { id, secret } = await addKey(t, "stock");
   const stock = connect(t, { token: secret });
   const checkout = connect(t, { token: (await addKey(t, "checkout")).secret });
@@ -101,7 +104,7 @@ test("`stock` and `checkout` keys change the stock, and the feed has their names
   ]);
 });
 
-test("the client returns a buyer's hold limit as a refusal, but waits and retries at the rate limit", async (t) => {
+test("the client returns a refusal when a buyer holds too many units, but waits and retries when the buyer is rate-limited", async (t) => {
   const { secret } = await addKey(t, "checkout");
   const buyer = connect(t, { token: await signBuyerToken({ secret, customer: "ada" }) });
   assert.equal((await buyer.hold({ name: "Assam", quantity: 8, expiresIn: 20 })).kind, "held");
@@ -123,7 +126,7 @@ test("the client returns a buyer's hold limit as a refusal, but waits and retrie
   assert.ok(buyer.counters.retries429 > 0 && repeated.facts.endNs - repeated.facts.startNs > 0.99e9);
 });
 
-test("an https URL with a path works once its certificate is trusted, and nothing is sent before", async (t) => {
+test("the client works through an HTTPS proxy with a path prefix, and sends nothing while the certificate is untrusted", async (t) => {
   const files = makeCertificate(t);
   const cert = readFileSync(files.cert, "utf8");
   const proxy = createSecureServer({ cert, key: readFileSync(files.key) }, (incoming, outgoing) => {
@@ -151,7 +154,7 @@ test("an https URL with a path works once its certificate is trusted, and nothin
   assert.partialDeepStrictEqual(await client.item("Sencha"), { item: { quantity: 99 } });
 });
 
-/** The script of the shop's page. */
+/** The script of the test's storefront page. It uses the client library in the browser, with a buyer's token. */
 const pageScript = `
   import { BazaarClient } from "./src/client/index.ts";
   window.shop = async (url) => {
@@ -174,14 +177,15 @@ test("in a browser, a buyer can create, read and release holds, but cannot order
   skip: withoutChromium,
 }, async (t) => {
   const { id, secret } = await addKey(t, "checkout");
-  // For a browser, esbuild fails on any import of a module of Node.
+  // With `platform: "browser"`, esbuild fails if the client imports any Node module, so this also checks for that.
   const { outputFiles } = await build({
     stdin: { contents: pageScript, resolveDir: root },
     bundle: true,
     platform: "browser",
     write: false,
   });
-  // The market rejects the first token, as it would reject an expired token.
+  // The first token has a wrong signature. The market rejects it like an expired one, so the client must fetch the
+  // second.
   const tokens = [
     await signBuyerToken({ secret: `${secret}x`, customer: "bob" }),
     await signBuyerToken({ secret, customer: "bob" }),

@@ -1,4 +1,4 @@
-/** The typed client's calls for operators, on a real market. */
+/** Tests the client library's administrative methods against a real market. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BazaarClient } from "../../src/client/client.ts";

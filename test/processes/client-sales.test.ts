@@ -1,4 +1,6 @@
-/** The client library's calls about sales, waiting lists, payments and live stock, against a real `shop` market. */
+/**
+ * Tests the client library's methods for sales, waiting lists, payments and live stock, against a real `shop` market.
+ */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { spareItems } from "../../lab/console/spare-items.ts";
@@ -35,7 +37,10 @@ function connect(t: TestContext, options: Partial<ClientOptions>): BazaarClient 
   return client;
 }
 
-/** The operator, a shop's server with the key `name`, and its buyers. `feed` has the changes from now on. */
+/**
+ * Creates an API key called `name`, and returns clients for the operator, the shop's server and its buyers. `feed`
+ * returns the changes made since then.
+ */
 async function openShop(t: TestContext, name: string) {
   const admin = connect(t, { token });
   const added = await admin.addKey({ name, scopes: ["checkout"] });
@@ -57,7 +62,7 @@ const paymentOf = ({ totalMinor, version = 1 }: Hold, reference: string): Paymen
   version,
 });
 
-test("a buyer's ticket and live stock stream survive a front-end crash, and the ticket still buys", async (t) => {
+test("a buyer's waiting-room ticket and live stock stream still work after the front-end crashes and restarts", async (t) => {
   const { admin, server, buyer, feed } = await openShop(t, "sale");
   const options = { size: "42" };
   await admin.addItem({ name: "Boot 42", product: "Boot", options, priceMinor: 900, quantity: 3 });
@@ -122,7 +127,7 @@ test("a buyer's ticket and live stock stream survive a front-end crash, and the 
   assert.partialDeepStrictEqual((await feed(/^sale-/)).at(-1), { sale: { name, status: "ended" } });
 });
 
-test("a unit that comes back is offered to the first customer who still waits", async (t) => {
+test("a restocked unit is offered to the first customer who is still on the waiting list", async (t) => {
   const { admin, buyer, feed } = await openShop(t, "list");
   const name = "Clog";
   await admin.addItem({ name, priceMinor: 500, quantity: 0 });
@@ -150,7 +155,7 @@ test("a unit that comes back is offered to the first customer who still waits", 
   ]);
 });
 
-test("each payment is one order or one refund, however often and with whichever key it is settled", async (t) => {
+test("settling a payment yields exactly one order or one refund, even when it is repeated with different idempotency keys", async (t) => {
   const { admin, server, feed } = await openShop(t, "pay");
   await admin.addItem({ name: "Sandal", priceMinor: 700, quantity: 1 });
   const endedHold = async (customer: string): Promise<Hold> => {

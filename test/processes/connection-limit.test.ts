@@ -1,4 +1,7 @@
-/** More connections than a process may have open files: idle ones make room, and only busy ones cause refusals. */
+/**
+ * Tests a front-end that gets more connections than its open-file limit allows. It must evict idle connections, and
+ * refuse new ones only when all are busy.
+ */
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -21,7 +24,7 @@ function post(path: string, fields: object): string {
 
 const probe = "GET /livez HTTP/1.1\r\nHost: a\r\n\r\n";
 
-/** A connection that stays open until the market closes it. */
+/** Opens a TCP connection that stays open until the market closes it. */
 const open = (port: number): Socket => connect(port, "127.0.0.1").on("error", () => undefined);
 
 async function statusOf(socket: Socket, request: string): Promise<number> {
@@ -31,7 +34,7 @@ async function statusOf(socket: Socket, request: string): Promise<number> {
   return Number(reply.toString("latin1", 9, 12));
 }
 
-/** Opens connections until one is refused. Each has sent an order except for its last byte. */
+/** Opens connections until one is refused with 503. Each is kept busy by sending an order without its last byte. */
 async function occupy(
   t: TestContext,
   port: number,
@@ -50,11 +53,14 @@ async function occupy(
   throw new Error(`${busy.length} connections were served, and ${most} are the most`);
 }
 
-/** The given number of buyers poll once and keep their connections. Then the shop orders. */
+/**
+ * Checks that the shop can still order after `buyers` buyers have each polled a sale's queue and left their connection
+ * open.
+ */
 async function orderBehindCrowd({ url, port }: { url: string; port: number }, buyers: number): Promise<void> {
   dataOf(await call(`${url}/stocks`, { body: { name: "LP", priceMinor: 1, quantity: 300 } }));
-  // Before a sale opens, buyers get long polling intervals. In a short queue they do not, so their idle connections
-  // must be evicted.
+  // Create two sales. Buyers of the future sale are told to poll rarely, so their connections are closed. Buyers of the
+  // paused sale poll often and keep their connections, which the front-end must then evict.
   dataOf(
     await call(`${url}/sales`, {
       body: { name: "later", items: ["LP"], opensAt: new Date(Date.now() + 600_000) },
@@ -86,7 +92,7 @@ async function orderBehindCrowd({ url, port }: { url: string; port: number }, bu
   );
 }
 
-/** Whether a new connection is served. One that is refused may be closed at once. */
+/** Whether a request on a new connection succeeds. A refused connection may be closed without any reply. */
 async function isServed(url: string): Promise<boolean> {
   return await call(`${url}/stocks/FishCo`).then(
     ({ status }) => status === 200,
@@ -94,9 +100,9 @@ async function isServed(url: string): Promise<boolean> {
   );
 }
 
-// At the standard depth, the next test covers this with a smaller crowd.
+// This runs only at full depth. In a normal run, the next test covers the same with fewer buyers.
 fullTest(
-  "with 4,096 open files, 6,000 waiting buyers are all answered, and so is the shop's next order",
+  "with a limit of 4,096 open files, a market answers 6,000 waiting buyers and still takes the shop's next order",
   async (t) => {
     await orderBehindCrowd(await startMarket(t, { openFilesMax: 4_096, standalone: true }), 6_000);
   },
@@ -111,7 +117,7 @@ test("two front-ends refuse connections only while all their existing connection
 
   const [full] = await market.processes("frontend");
   const ofOne = await occupy(t, full?.port ?? 0, max / 2);
-  // The other front-end still has free connections.
+  // Only one front-end is full, so new connections to the public port must be served by the other one.
   await eventually("twenty connections in a row to be served", async () => {
     for (let i = 0; i < 20; i++) if (!(await isServed(url))) return false;
     return true;

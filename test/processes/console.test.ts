@@ -1,6 +1,6 @@
 /**
- * The console in a real browser: a person sees who leads, buys, breaks the market, and finds out what happened. One
- * market and one page serve all tests, which build on each other.
+ * Tests the console in a real browser: it sees the leader, buys, injects faults, and inspects what happened. All tests
+ * share one market and one page, and depend on running in order.
  */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
@@ -33,10 +33,14 @@ const market = shareMarket({
 let browser: Browser | undefined;
 let opened: Page | undefined;
 const page = (): Page => present(opened, "the page");
-/** The pages' errors and cross-origin requests. These tests break the market, so requests may fail. */
+/**
+ * Collects page errors and cross-origin requests. Failed requests are not included, because these tests inject faults.
+ */
 const wrong: string[] = [];
 
-/** The market runs only once the tests have begun, so the first of them opens the page. */
+/**
+ * Opens the console in a browser. The first test calls this, because the shared market starts only when the tests do.
+ */
 async function openPage(): Promise<void> {
   const address = await eventually(
     "the console's address",
@@ -70,7 +74,9 @@ test("the console shows the leader and a healthy market", { skip }, async () => 
   );
 });
 
-test("exactly one of two competing buyers gets the last unit", { skip }, async () => {
+test('on the "Two buyers" screen, exactly one of two simultaneous buyers gets the last unit', {
+  skip,
+}, async () => {
   await show("Two buyers");
   page().once("dialog", (dialog) => void dialog.dismiss());
   await page().getByRole("button", { name: "Leave only one" }).click();
@@ -89,7 +95,7 @@ test("exactly one of two competing buyers gets the last unit", { skip }, async (
   await page().getByText("0 units of Ticket left").waitFor();
 });
 
-test("an item's name is shown as text, whatever it contains", { skip }, async () => {
+test("an item name that contains HTML is displayed as plain text", { skip }, async () => {
   await show("Items");
   await page().getByRole("link", { name: evil, exact: true }).click();
   await page().getByRole("heading", { name: evil, exact: true }).waitFor();
@@ -142,7 +148,7 @@ test("after the leader is killed, the console shows the outage, the next leader 
   await page().getByRole("heading", { name: "Nothing is wrong" }).waitFor();
 });
 
-test("a cut link stays visible until it is healed", { skip }, async () => {
+test("the console shows a cut network link as a problem until the link is healed", { skip }, async () => {
   await show("Break it");
   await page().getByLabel("Which process?").selectOption("order-1");
   await page().getByLabel("from").selectOption("order-2");
@@ -167,7 +173,9 @@ test("while the front-end is paused, the console marks data as stale and can res
   await page().getByRole("heading", { name: "Nothing is wrong" }).waitFor();
 });
 
-test("the guarantees are checked against the replies that shoppers received", { skip }, async () => {
+test("while simulated shoppers run, the Promises screen reports that the guarantees hold", {
+  skip,
+}, async () => {
   await show("Promises");
   for (const name of ["Durable", "Exactly once", "Never oversold", "Linearizable"])
     await page()
@@ -181,7 +189,7 @@ test("the guarantees are checked against the replies that shoppers received", { 
 });
 
 test("a violated guarantee is shown with the replies that prove the violation", { skip }, async (t) => {
-  // The published protocol loses orders when its leader dies before the others have them.
+  // The course systems' replication protocol loses orders if its leader dies before replicating them.
   const unsafe = await startMarket(t, { catalogs: 1, words: ["--log", "course", "--control", "--lab"] });
   const address = await eventually("its console", () => /^console +(\S+)$/m.exec(unsafe.said)?.[1]);
   const other = await present(browser, "the browser").newPage({ reducedMotion: "reduce" });
@@ -215,8 +223,10 @@ test("a violated guarantee is shown with the replies that prove the violation", 
   await other.close();
 });
 
-test("an order's trace shows each step from the client to the disks", { skip }, async () => {
-  // After the earlier faults, the front-end gets no lease for some seconds.
+test("an order's trace shows its log entry, and the cache invalidation sent to the front-end that held a lease", {
+  skip,
+}, async () => {
+  // Retry, because after the earlier tests' faults the front-end may have no cache lease for some seconds.
   await eventually(
     "an order of which a lease holder was told",
     async () => {
@@ -234,7 +244,9 @@ test("an order's trace shows each step from the client to the disks", { skip }, 
   );
 });
 
-test("replay shows the cluster and its orders at an earlier time", { skip }, async () => {
+test("the Replay screen's time slider shows how many orders existed at an earlier time", {
+  skip,
+}, async () => {
   await show("Replay");
   const time = page().getByRole("slider", { name: "Time" });
   const ordersThen = async (): Promise<number> => {
@@ -272,7 +284,9 @@ test("axe finds no accessibility violation on any screen, and no external resour
   assert.deepEqual(wrong, []);
 });
 
-test("the lessons link to all stories of the playground, which the console serves", { skip }, async () => {
+test("the lessons link to every playground scenario, and the console serves the playground page", {
+  skip,
+}, async () => {
   const links = await page().getByRole("link", { name: "in the playground" }).all();
   assert.deepEqual(
     new Set(await Promise.all(links.map((link) => link.getAttribute("href")))),

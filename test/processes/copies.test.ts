@@ -1,7 +1,7 @@
 /**
- * The other replicas no longer have the log that a replica lacks, so it copies another's state while orders continue:
- * also if the copy is interrupted on either side, and if its database was damaged. The long form:
- * `npm run proof -- catch-up`.
+ * Tests snapshot transfer. When the other replicas have compacted away the entries that a replica lacks, it copies a
+ * peer's state while orders continue. This must also work if either side is killed during the copy, or if the replica's
+ * database was damaged. `npm run proof -- catch-up` is a longer version.
  */
 
 import assert from "node:assert/strict";
@@ -21,9 +21,12 @@ import {
 
 const scene = shareFixture({ catalogs: 0, ...shortLog });
 
-/** The copied state consists of several ranges. */
+/** Enough large orders that the snapshot is transferred in several ranges. */
 const wideOrders = isFullDepth ? 3_000 : 1_500;
-/** The kill is retried this often, because the state transfer is short and may end before this process is scheduled. */
+/**
+ * How often to try to interrupt a state transfer. The transfer is short, and may finish before the test can kill
+ * anything.
+ */
 const attempts = 5;
 
 /** Keeps a follower down until it can catch up only by copying another replica's state. */
@@ -33,7 +36,7 @@ async function beLongAway({ market, ledger }: RecoveryFixture, victim: string): 
   await compactLogsPast(market, ledger, victim);
 }
 
-test("a replica that was down for longer than the log is kept copies another's state", async () => {
+test("a replica that was down until the entries it needs were compacted catches up by copying a peer's snapshot", async () => {
   const { market, ledger } = scene();
   const timeline = await market.watch();
   const victim = present((await market.followers())[0], "a follower");
@@ -49,7 +52,7 @@ test("a replica that was down for longer than the log is kept copies another's s
   assert.match(market.said, said);
 });
 
-// copy-state.test.ts interrupts a copy on either side.
+// These run only at full depth, because the unit tests in copy-state.test.ts also interrupt a copy on either side.
 for (const side of ["the source", "the replica itself"] as const) {
   fullTest(`a state transfer restarts if ${side} is killed in the middle`, async () => {
     const { market, ledger } = scene();
@@ -86,7 +89,7 @@ for (const side of ["the source", "the replica itself"] as const) {
 }
 
 for (const damage of databaseDamages.slice(0, isFullDepth ? 2 : 1)) {
-  test(`a replica whose log is too short copies another's state after: ${damage.name}`, async () => {
+  test(`a replica with a compacted log replaces a broken database by copying a peer's snapshot: ${damage.name}`, async () => {
     const { market, ledger } = scene();
     const timeline = await market.watch();
     const isCompacted = (name: string): boolean => timeline.of(name, "log-compacted").length > 0;

@@ -1,6 +1,6 @@
 /**
- * Tests `up --log course`, which runs the published protocol. It is labelled as unsafe, and keeps its data apart from
- * Bazaar's.
+ * Tests `up --log course`, which replaces Raft with the replication protocol of the published course systems. That mode
+ * must be labelled unsafe, and must not share a data directory with the default mode.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -17,7 +17,7 @@ import { assertCall, conversations } from "./documented-calls.test-support.ts";
 import { startMarket, succeed } from "./market.test-support.ts";
 import { publishedClients } from "./published-clients.test-support.ts";
 
-test("--log course starts one front-end, one catalog and three replicas, and is as unsafe as its warning says", async (t) => {
+test("`up --log course` warns that it is unsafe, and really loses an acknowledged order when an isolated leader dies", async (t) => {
   const market = await startMarket(t, { orders: 3, words: ["--log", "course", "--dialect", "asterix"] });
   const place = async (): Promise<readonly unknown[]> => {
     const { status, body } = await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } });
@@ -42,7 +42,7 @@ test("--log course starts one front-end, one catalog and three replicas, and is 
     readFileSync(join(market.replicaDirectory(name), "orders.log"), "utf8");
   assert.equal(log("order-3"), log("order-2"));
 
-  // Reproduce the first of the protocol's five flaws with real processes: a confirmed order that never left its leader.
+  // Reproduce the first of the protocol's five known flaws: the leader acknowledges an order that no other replica has.
   await succeed(market, "cut", "order-2", "followers");
   assert.deepEqual(await place(), [200, 2]);
   await market.hold("order-2");
@@ -60,7 +60,7 @@ test("--log course starts one front-end, one catalog and three replicas, and is 
 });
 
 for (const dialect of dialectNames) {
-  test(`the published protocol answers the clients of ${dialect} as documented, also with one replica left`, async (t) => {
+  test(`with --log course, clients of the ${dialect} dialect get the documented replies, even with only one replica left`, async (t) => {
     const system = await CourseSystem.start(
       t,
       present(builtinMarkets.get(dialects[dialect].market), "its market"),
@@ -80,7 +80,7 @@ for (const dialect of dialectNames) {
 
     await system.stop("order-1");
     assert.equal((await system.call("/api/orders/0")).status, 500);
-    // Only Bazaar answers with 503.
+    // Skip calls that expect 503: only Bazaar's own front-end uses that status, and the course implementation does not.
     for (const call of leaderless.filter(({ status }) => status !== 503))
       await assertCall(url, call, contentType, undefined);
   });

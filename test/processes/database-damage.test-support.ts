@@ -1,4 +1,4 @@
-/** Damage to the database of a replica, and how the replica replaces it. */
+/** Ways to damage a replica's database file, and a scenario that checks that the replica recovers from them. */
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -31,26 +31,26 @@ interface Damage {
 
 export const databaseDamages: readonly Damage[] = [
   {
-    name: "garbage in its place",
+    name: "the whole file is overwritten with garbage",
     inflict: (file) => writeFileSync(file, readFileSync(file).fill(0xa5)),
     isNoticed: true,
   },
-  { name: "no file", inflict: (file) => rmSync(file), isNoticed: false },
+  { name: "the file is deleted", inflict: (file) => rmSync(file), isNoticed: false },
   {
-    name: "a page of garbage in its middle",
+    name: "pages in the middle are overwritten with garbage",
     inflict: (file) => writeFileSync(file, readFileSync(file).fill(0x5a, 4_096, 3 * 4_096)),
     isNoticed: true,
   },
   {
-    name: "a file of half its length",
+    name: "the file is truncated to half its length",
     inflict: (file) => truncateSync(file, Math.floor(readFileSync(file).length / 2)),
     isNoticed: true,
   },
 ];
 
 /**
- * The database of a follower is damaged while it is down. The follower reports that, rebuilds the database, and agrees
- * with the others. `copies`: how many states it copies from another replica.
+ * Damages a stopped follower's database and restarts it. Asserts that it reports detectable damage, rebuilds the
+ * database, and agrees with the other replicas. `copies` is the expected number of snapshots copied from peers.
  */
 export async function surviveDatabaseDamage(
   { inflict, isNoticed }: Damage,

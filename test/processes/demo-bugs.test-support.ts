@@ -1,14 +1,15 @@
 /**
- * When loaded with `--import`, this module injects the bug that its URL's query names. The patterns match sources and
- * bundles.
+ * Injects a deliberate bug into Bazaar, to test that the demo detects it. Load this module with `--import`, and name
+ * the bug in the URL's query. The patterns match both the TypeScript sources and the built bundles.
  */
 import fs from "node:fs";
 import { registerHooks, syncBuiltinESMExports } from "node:module";
 
 const bugs: Readonly<Record<string, readonly [place: RegExp, replacement: string]>> = {
-  // The front-end ignores invalidations and pushed values.
+  // Bug: the front-end's cache ignores invalidations and pushed values.
   "?stale-cache": [/this\.cache\.(invalidate|changed)\(/g, "void ("],
-  // Every replica leaves an order of 100 units out of its database, so the databases are still equal.
+  // Bug: every replica fails to store an order of 100 units. The databases stay equal, so comparing them cannot detect
+  // it.
   "?lost-order": [/orders\d*\.add\(\[number/g, "if (arguments[0].lines[0].quantity !== 100) $&"],
 };
 const bug = bugs[new URL(import.meta.url).search];
@@ -28,7 +29,7 @@ registerHooks({
   },
 });
 
-// A thread gets its modules as texts from the process (src/lib/threads/start-thread.ts).
+// Also patch `readFileSync`, because worker threads get their code as text read by the main thread (start-thread.ts).
 const { readFileSync } = fs;
 Object.assign(fs, {
   readFileSync(...given: Parameters<typeof readFileSync>) {

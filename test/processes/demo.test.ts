@@ -1,6 +1,6 @@
 /**
- * Each test runs the demo of a different published system, and package.test.ts runs the fourth. At full depth, the
- * first test runs all.
+ * Tests `bazaar demo`. Each test here uses a different one of the four published systems, and package.test.ts uses the
+ * fourth. At full depth, the first test runs all four.
  */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -12,7 +12,9 @@ import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
 
 const bugs = new URL("demo-bugs.test-support.ts", import.meta.url);
 
-/** Returns the output, after checking the exit code and that no market's directory is left. */
+/**
+ * Runs `bazaar demo`, optionally with an injected bug, and returns its output. Checks the exit code and the clean-up.
+ */
 async function demo(t: TestContext, words: readonly string[], bug?: string): Promise<string> {
   const directory = temporaryDirectory(t);
   const planted = bug && {
@@ -31,7 +33,7 @@ async function demo(t: TestContext, words: readonly string[], bug?: string): Pro
   return stdout;
 }
 
-test("the demo passes, and shows the steps of its requests", async (t) => {
+test("`bazaar demo` passes, and prints each request's cache miss, replication, invalidation and the leader election", async (t) => {
   const one = ["--dialect", "flask"];
   const output = await demo(t, byDepth(one, one, []));
   for (const line of [
@@ -45,13 +47,13 @@ test("the demo passes, and shows the steps of its requests", async (t) => {
     assert.match(output, line);
 });
 
-test("the demo fails if the cache is stale", async (t) => {
+test("`bazaar demo` fails if an injected bug makes the front-end's cache stale", async (t) => {
   const output = await demo(t, ["--dialect", "asterix"], "stale-cache");
   assert.match(output, /← 200 \{"data":\{"transaction_number":0,/);
   assert.match(output, /✗ The stock of "FishCo" must be \d+, but the reply shows \d+\./);
 });
 
-test("the demo fails if an order is lost", async (t) => {
+test("`bazaar demo` fails if an injected bug makes all replicas lose an order", async (t) => {
   const output = await demo(t, ["--dialect", "toystore"], "lost-order");
   assert.match(output, /restocks "tux" with 100 units/);
   assert.match(output, /✗ .*Each replica has exactly the \d orders that were acknowledged/);

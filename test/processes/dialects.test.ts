@@ -1,4 +1,7 @@
-/** `up --dialect NAME` answers the clients of a published system as its documents say. */
+/**
+ * Tests that `up --dialect NAME` imitates the HTTP API of a published course system, as that system's documents
+ * describe it.
+ */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -14,9 +17,9 @@ import { publishedClients } from "./published-clients.test-support.ts";
 import { killLeader, Visitor } from "./visitor.test-support.ts";
 
 for (const dialect of dialectNames) {
-  // demo.test.ts and package.test.ts kill a leader under the clients of other dialects.
+  // A normal run tests failover only for asterix, because demo.test.ts and package.test.ts cover the other dialects.
   const hasFailover = isFullDepth || dialect === "asterix";
-  test(`the clients of ${dialect} are answered as its documents say`, async (t) => {
+  test(`with --dialect ${dialect}, the market gives the replies that the published system documents`, async (t) => {
     const market = await startMarket(t, {
       orders: hasFailover ? 3 : 1,
       catalogs: 1,
@@ -30,7 +33,8 @@ for (const dialect of dialectNames) {
         const held = async (): Promise<void> =>
           assertCall(url, call, contentType, (await market.process(await market.leader())).port);
         if (call.kept === undefined) return await held();
-        // What was read is cached only under a lease, which a busy machine may lose for a moment.
+        // Retry, because the front-end caches a read only while it has a lease, which it may briefly lose on a busy
+        // machine.
         const isHeld = () =>
           held().then(
             () => true,
@@ -40,22 +44,27 @@ for (const dialect of dialectNames) {
       });
     }
 
-    await t.test("the dialect's own client completes its session", () => publishedClients[dialect](url));
+    await t.test("a client written like the published system's own completes its session", () =>
+      publishedClients[dialect](url),
+    );
 
     const missing = await call(`${url}/api/orders/999`);
     assert.equal(missing.status, 404, "the API is complete under /api");
     assert.match(missing.body, /order-not-found/);
 
     const does = hasFailover ? "survives a killed leader" : "places orders";
-    await t.test(`\`shop\` in this dialect ${does}, and no outcome is unknown`, async (t) => {
-      const before = await ordersOf(market);
-      // Buy few units at a time, because the book market has only 35 copies.
-      const visitor = new Visitor(t, market, "--dialect", dialect, "--quantity", "1", "--rate", "10");
-      await eventually("the first orders", async () => (await ordersOf(market)) > before + 1);
-      if (hasFailover) await killLeader(market, 1);
-      const { ordersUnknown, ordersPlaced } = await visitor.leave();
-      assert.deepEqual([ordersUnknown, ordersPlaced], [0, (await ordersOf(market)) - before]);
-    });
+    await t.test(
+      `\`bazaar shop\` in this dialect ${does}, and learns the outcome of every order`,
+      async (t) => {
+        const before = await ordersOf(market);
+        // Buy few units at a time, because the book market has only 35 copies.
+        const visitor = new Visitor(t, market, "--dialect", dialect, "--quantity", "1", "--rate", "10");
+        await eventually("the first orders", async () => (await ordersOf(market)) > before + 1);
+        if (hasFailover) await killLeader(market, 1);
+        const { ordersUnknown, ordersPlaced } = await visitor.leave();
+        assert.deepEqual([ordersUnknown, ordersPlaced], [0, (await ordersOf(market)) - before]);
+      },
+    );
 
     for (const name of hasFailover ? await market.followers() : ["order-1"]) await market.hold(name);
     // Wait until the front-end knows that there is no leader. An earlier order would correctly wait for the next leader.
@@ -72,7 +81,7 @@ for (const dialect of dialectNames) {
   });
 }
 
-test("`shop --alone` records that a market restocks, through both the toy store's dialect and the API", async (t) => {
+test("histories recorded by `shop --alone` pass `verify` although the market restocks, with both the toy store dialect and the native API", async (t) => {
   const items = ["tux", "fox"].map((name) => ({ name, price: 1, quantity: 100 }));
   const restock = { every: 1, when: 0, to: 100 };
   const market = await startMarket(t, {

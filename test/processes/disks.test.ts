@@ -1,6 +1,6 @@
 /**
- * A disk fills up, under one replica or under all of them, or the disk of the leader hangs. No process stops, nothing
- * that was acknowledged is lost, what cannot be stored is refused, and everything works again when the disk does.
+ * Tests full disks (on one replica or on all) and a hanging disk on the leader. No process may exit, no acknowledged
+ * order may be lost, orders that cannot be stored must be refused, and the market must recover with the disk.
  */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
@@ -26,10 +26,10 @@ import {
 
 const smallMebibytes = 8;
 const ordersAtOnce = 10;
-/** The number of rounds of orders between two checks of the disk. */
+/** How many rounds of orders are placed between two checks of whether the disk is full. */
 const roundsPerLook = 10;
 
-/** Mounts a small file system until the market that uses it has stopped. */
+/** Mounts a small file system, which is unmounted after the test's market has stopped. */
 function smallDisk(t: TestContext): ResizableDisk {
   const disk = new ResizableDisk(smallMebibytes);
   cleanUp(t, () => disk.unmount());
@@ -47,16 +47,16 @@ async function reportsSpace(market: Market, name: string): Promise<void> {
   await waitForReplicaMessage(market, name, /its disk has free space again/);
 }
 
-/** A front-end that has just lost its leader may refuse once. */
+/** Asserts that reads work. It retries, because a front-end that has just lost its leader may refuse one read. */
 async function readsWork(market: Market, ledger: Ledger): Promise<void> {
   const isAnswered = async () => (await call(`${market.url}/stocks/FishCo`)).status === 200;
   await eventually("a read to be answered", isAnswered);
   await ledger.verify();
 }
 
-// `bazaar torture` fills the disks of followers too.
+// This runs only at full depth, because `bazaar torture` also fills followers' disks.
 if (isFullDepth) {
-  test("a follower with a full disk says so and stores nothing; the others continue, and it catches up by itself", {
+  test("a follower with a full disk reports it while orders continue, and catches up when space is freed", {
     skip: cannotMount,
   }, async (t) => {
     const disk = smallDisk(t);
@@ -95,7 +95,7 @@ if (isFullDepth) {
   });
 }
 
-test("while the only disk is full, orders are refused and reads continue; orders resume when space is freed", {
+test("when the disk shared by all replicas is full, orders are refused and reads continue, and orders resume once space is freed", {
   skip: cannotMount,
 }, async (t) => {
   const disk = smallDisk(t);
@@ -111,8 +111,8 @@ test("while the only disk is full, orders are refused and reads continue; orders
   };
   const first = await eventually("the disk to be full", fillUp, 60_000);
   await reportsFull(market, first);
-  // Log compaction must not free space for another order. Orders under way while the disk fills up, and its leader
-  // hands over, may have an unknown outcome. Later ones are refused, and certainly did not happen.
+  // Fill the disk completely, because log compaction may have freed space for more orders. Orders in flight while the
+  // disk fills and the leader steps down may have an unknown outcome. Later orders must get a definite refusal (503).
   disk.fill(0);
   const areRefused = async () => (await together()).every(({ status }) => status === 503);
   await eventually("every order to be refused", areRefused, 60_000);
@@ -121,7 +121,8 @@ test("while the only disk is full, orders are refused and reads continue; orders
   await readsWork(market, ledger);
 
   const leader = await market.leader();
-  // The reserved space is enough for a vote, and for everything that a new leader needs to serve reads.
+  // Failover must work on a full disk: each replica reserves enough space to vote, and to serve reads as the new
+  // leader.
   await market.kill(leader);
   await market.leaderAfter(leader);
   await readsWork(market, ledger);
@@ -150,7 +151,9 @@ const cannotFreeze: string | false =
     ? false
     : "needs Linux, root, a free loop device, mkfs.ext4 and fsfreeze";
 
-/** Mount a file system that can be frozen: then its writers wait, and cannot even be killed, until it thaws. */
+/**
+ * Mounts a file system for `fsfreeze`. While it is frozen, processes that write to it block, and cannot even be killed.
+ */
 function mountFreezable(t: TestContext, mebibytes: number): string {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-frozen-"));
   const [image, path] = [join(directory, "image"), join(directory, "disk")];
@@ -167,11 +170,11 @@ function mountFreezable(t: TestContext, mebibytes: number): string {
   return path;
 }
 
-test("orders continue while the leader's disk hangs, and its replica comes back with the disk", {
+test("orders continue while the leader's disk hangs, and that replica catches up when its disk responds again", {
   skip: cannotFreeze,
 }, async (t) => {
   const { market, ledger } = await openFixture(t, shortLog);
-  // Processes on a frozen disk cannot be killed, so it is thawed before the market ends.
+  // Mount after starting the market, so that clean-up thaws the disk first: a process blocked on it cannot be killed.
   const disk = mountFreezable(t, 64);
   const freeze = (how: "-f" | "-u"): unknown => execFileSync("fsfreeze", [how, disk]);
   const victim = "order-3";

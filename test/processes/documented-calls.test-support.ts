@@ -1,6 +1,6 @@
 /**
- * Requests of the published systems' clients, with the answers from their documents, in an order that works in a new
- * market. Only stock levels and counters are adapted to our market.
+ * Example requests and replies from the documents of the published course systems, ordered so that they work on a new
+ * market. Only stock levels and counters are adapted to Bazaar's built-in markets.
  */
 import assert from "node:assert/strict";
 import type { DialectName } from "../../src/protocol/dialects.ts";
@@ -11,23 +11,23 @@ export interface DocumentedCall {
   readonly body?: unknown;
   readonly status: number;
   /**
-   * The expected reply. A string is the whole body. An object has exactly these fields at the top level; what they
-   * contain may have more fields than are listed here.
+   * The expected reply. A string must equal the whole body. For an object, the top-level fields must match exactly, but
+   * nested objects may have additional fields.
    */
   readonly reply: unknown;
-  /** A request that primes the cache. It is sent first, and both requests are repeated if its reply was not cached. */
+  /** A read to send first, so that its item is in the cache. The test repeats both requests if it was not cached. */
   readonly kept?: string;
 }
 
 export interface Conversation {
-  /** The Content-Type that these clients send; undefined: none. */
+  /** The Content-Type header that this system's clients send, or undefined if they send none. */
   readonly contentType?: string;
   readonly calls: readonly DocumentedCall[];
   /** The calls to test while a majority of the order replicas is down. */
   readonly leaderless: readonly DocumentedCall[];
 }
 
-/** Stands for the port of the order replica that leads. */
+/** A placeholder in expected replies, which `assertCall` replaces with the current leader's port. */
 const leaderPort = "the leader's port";
 
 const get = (path: string, reply: unknown, status = 200): DocumentedCall => {
@@ -188,7 +188,7 @@ async function ask(
   return { status: reply.status, body: isJson ? JSON.parse(text) : text };
 }
 
-/** `heard` without the fields that `expected` does not have, except at the top level. */
+/** Prepares the actual reply (`heard`) for comparison, by dropping nested fields that `expected` does not have. */
 function comparable(expected: unknown, heard: unknown): unknown {
   if (typeof expected !== "object" || typeof heard !== "object") return heard;
   return { ...heard, ...(pickExpectedFields(expected, heard) as object) };
@@ -205,7 +205,9 @@ function pickExpectedFields(expected: unknown, heard: unknown): unknown {
   );
 }
 
-/** Sends the request, and asserts that the reply is the documented one. `port` is the leader's. */
+/**
+ * Sends a documented request, and asserts that the reply is the documented one. `port` is the current leader's port.
+ */
 export async function assertCall(
   url: string,
   call: DocumentedCall,

@@ -1,6 +1,6 @@
 /**
- * The server of examples/drop, with the package `stripe` and a fake Stripe server: every payment ends as one order or
- * one refund.
+ * Tests the payment handling of the example shop in examples/drop, using the real `stripe` package and a fake Stripe
+ * server. Every payment must end as exactly one order or one refund.
  */
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
@@ -19,7 +19,7 @@ import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
 const withinMs = 60_000;
 const dayMs = 86_400_000;
 
-test("the example shop charges only currencies that Stripe counts as Bazaar does", () => {
+test("the example shop refuses currencies whose smallest unit differs between Stripe and Bazaar", () => {
   for (const currency of ["ISK", "UGX", "MGA", "KWD"])
     assert.throws(() => stripeCurrency(currency), /another unit/);
   assert.deepEqual(
@@ -63,7 +63,7 @@ test("the example shop turns every payment into one order or one refund", async 
   let shop = await startShop();
 
   let buyers = 0;
-  /** A new buyer, who holds the only unit of a new item. */
+  /** Creates a buyer with a hold on the only unit of a new item. */
   const newBuyer = async (priceMinor = 14_900) => {
     const name = `Shoe ${++buyers}`;
     const headers = { cookie: `visitor=buyer-${buyers}` };
@@ -108,7 +108,7 @@ test("the example shop turns every payment into one order or one refund", async 
     await press(`/pay/${session.id}`, `method=${method}`);
     await delivered(session);
   };
-  /** The shop learns of the payment only after `meanwhile`. */
+  /** Pays at Stripe, but delays the payment's callback to the shop until `meanwhile` has finished. */
   const payLate = async (session: Session, meanwhile: () => Promise<unknown>) => {
     const done = Promise.withResolvers<void>();
     standIn.delay = done.promise;
@@ -125,7 +125,7 @@ test("the example shop turns every payment into one order or one refund", async 
     return { buyer, session, order, number: order.number };
   };
   let marks = 0;
-  /** Waits until the shop has handled all changes so far. */
+  /** Waits until the shop has processed the change feed so far, by placing a marker order and waiting for its email. */
   const caughtUp = async () => {
     const customer = `mark-${++marks}`;
     await operator.order({ name: "FishCo", quantity: 1, customer });
@@ -154,7 +154,10 @@ test("the example shop turns every payment into one order or one refund", async 
     await press(`/payments/${session.id}`, `action=${action}`);
     await delivered(session);
   };
-  /** The outcome must be the same after all callbacks have come again, in reverse order. */
+  /**
+   * Asserts the payment's state and the buyer's orders, and that neither changes when all callbacks are redelivered in
+   * reverse.
+   */
   const assertEnds = async (
     buyer: Buyer,
     session: Session,
@@ -168,7 +171,7 @@ test("the example shop turns every payment into one order or one refund", async 
     assert.deepEqual(await actual(), expected);
   };
 
-  await t.test("of two payments for one basket, the second is refunded", async () => {
+  await t.test("if a buyer pays twice for one basket, the second payment is refunded", async () => {
     const buyer = await newBuyer();
     const [first, second] = [await buyer.checkOut(), await buyer.checkOut()];
     await payLate(second, () => pay(first));
@@ -176,12 +179,15 @@ test("the example shop turns every payment into one order or one refund", async 
     await assertEnds(buyer, second, "refunded", [first]);
   });
 
-  await t.test("a payment after its hold has ended buys the goods if they are still available", async () => {
-    const buyer = await newBuyer();
-    const session = await buyer.checkOut();
-    await payLate(session, () => operator.releaseHold(buyer.id));
-    await assertEnds(buyer, session, "paid", [session]);
-  });
+  await t.test(
+    "a payment that arrives after its hold was released still becomes an order if the goods are in stock",
+    async () => {
+      const buyer = await newBuyer();
+      const session = await buyer.checkOut();
+      await payLate(session, () => operator.releaseHold(buyer.id));
+      await assertEnds(buyer, session, "paid", [session]);
+    },
+  );
 
   await t.test(
     "a late payment is refunded if the goods are sold out, even if stock returns later",
@@ -197,7 +203,7 @@ test("the example shop turns every payment into one order or one refund", async 
     },
   );
 
-  await t.test("a payment for a basket that has changed since is refunded", async () => {
+  await t.test("a payment is refunded if the basket changed after the checkout began", async () => {
     const buyer = await newBuyer();
     const session = await buyer.checkOut();
     await operator.addItem({ name: "Same price", priceMinor: 14_900, quantity: 1 });
@@ -206,33 +212,39 @@ test("the example shop turns every payment into one order or one refund", async 
     await assertEnds(buyer, session, "refunded", []);
   });
 
-  await t.test("a payment page is expired with a single request when its hold ends", async (part) => {
-    const [buyer, other, browsing] = [await newBuyer(), await newBuyer(), await newBuyer()];
-    const [session, kept] = [await buyer.checkOut(), await other.checkOut()];
-    await caughtUp();
-    const requests = part.mock.method(standIn, "isThrottled").mock;
-    await operator.releaseHold(browsing.id);
-    await operator.releaseHold(buyer.id);
-    await expired(session);
-    assert.deepEqual(
-      [kept.state, requests.calls.flatMap((call) => call.arguments)],
-      ["open", [`POST /v1/checkout/sessions/${session.id}/expire`]],
-    );
-  });
-
-  await t.test("a 429 for a payment page does not delay refunds", async () => {
-    const [{ session, number }, buyer] = [await buy(), await newBuyer()];
-    const page = await buyer.checkOut();
-    standIn.isThrottled = (request) => request.includes("/checkout/sessions");
-    await operator.releaseHold(buyer.id);
-    await operator.cancelOrder(number);
-    assert.deepEqual([await refunded(session), page.state], [[15_390], "open"]);
-    standIn.isThrottled = () => false;
-    await expired(page);
-  });
+  await t.test(
+    "when a hold is released, the shop expires its Stripe checkout session with one request, and leaves other sessions open",
+    async (part) => {
+      const [buyer, other, browsing] = [await newBuyer(), await newBuyer(), await newBuyer()];
+      const [session, kept] = [await buyer.checkOut(), await other.checkOut()];
+      await caughtUp();
+      const requests = part.mock.method(standIn, "isThrottled").mock;
+      await operator.releaseHold(browsing.id);
+      await operator.releaseHold(buyer.id);
+      await expired(session);
+      assert.deepEqual(
+        [kept.state, requests.calls.flatMap((call) => call.arguments)],
+        ["open", [`POST /v1/checkout/sessions/${session.id}/expire`]],
+      );
+    },
+  );
 
   await t.test(
-    "an order has shipping, discount and address, and each of its refunds is paid once",
+    "when Stripe rate-limits the expiry of a checkout session, refunds are not delayed",
+    async () => {
+      const [{ session, number }, buyer] = [await buy(), await newBuyer()];
+      const page = await buyer.checkOut();
+      standIn.isThrottled = (request) => request.includes("/checkout/sessions");
+      await operator.releaseHold(buyer.id);
+      await operator.cancelOrder(number);
+      assert.deepEqual([await refunded(session), page.state], [[15_390], "open"]);
+      standIn.isThrottled = () => false;
+      await expired(page);
+    },
+  );
+
+  await t.test(
+    "an order records Stripe's shipping, discount and address, and each refund recorded in Bazaar is paid once through Stripe",
     async () => {
       const { session, order, number } = await buy("card&code=TEN&name=Ada&line1=1+High+St");
       assert.partialDeepStrictEqual(order, {
@@ -259,19 +271,25 @@ test("the example shop turns every payment into one order or one refund", async 
     },
   );
 
-  await t.test("an order that costs nothing needs no payment", async () => {
-    const { session, order, number } = await buy("card&code=FREE", 20_000);
-    assert.deepEqual([order.grandTotalMinor, order.reference], [0, session.id]);
-    await operator.cancelOrder(number);
-    assert.deepEqual(await refunded(session), []);
-  });
+  await t.test(
+    "a fully discounted checkout creates an order, and cancelling that order refunds nothing",
+    async () => {
+      const { session, order, number } = await buy("card&code=FREE", 20_000);
+      assert.deepEqual([order.grandTotalMinor, order.reference], [0, session.id]);
+      await operator.cancelOrder(number);
+      assert.deepEqual(await refunded(session), []);
+    },
+  );
 
-  await t.test("a payment that was refunded before its callback buys nothing", async () => {
-    const buyer = await newBuyer();
-    const session = await buyer.checkOut();
-    await payLate(session, () => refundInDashboard(session, 15_390));
-    await assertEnds(buyer, session, "refunded", []);
-  });
+  await t.test(
+    "a payment that is refunded at Stripe before its callback reaches the shop creates no order",
+    async () => {
+      const buyer = await newBuyer();
+      const session = await buyer.checkOut();
+      await payLate(session, () => refundInDashboard(session, 15_390));
+      await assertEnds(buyer, session, "refunded", []);
+    },
+  );
 
   await t.test(
     "an exchange refunds only the price difference, and an unpaid difference is deducted from a later return",
@@ -301,7 +319,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "a price difference below Stripe's minimum is not charged until another difference adds to it",
+    "an exchange's price difference below Stripe's minimum charge is collected only when a later exchange increases it",
     async () => {
       const { buyer, number } = await buy();
       const dearer = await exchange(number, 14_930);
@@ -312,7 +330,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "a price difference that is being debited can be paid again only if the debit fails",
+    "while a bank debit for an exchange's price difference is pending, the buyer cannot pay again unless the debit fails",
     async () => {
       const { buyer, session, number } = await buy();
       const dearer = await exchange(number, 16_900);
@@ -323,7 +341,7 @@ test("the example shop turns every payment into one order or one refund", async 
       await act(debit, "failed");
       await shop.says(/your payment has failed; please pay \$20 /);
 
-      // The second debit arrives after the goods were returned.
+      // The goods are returned while the second debit is pending. It must be refunded when its money arrives.
       const second = await buyer.openDifference(dearer);
       await pay(second, "debit");
       await operator.returnUnits(dearer, { lines });
@@ -333,14 +351,22 @@ test("the example shop turns every payment into one order or one refund", async 
     },
   );
 
-  await t.test("metadata that names the payment of another order refunds nothing", async () => {
-    const [own, other] = [await buy(), await buy()];
-    const changed = await operator.changeOrder(own.number, { metadata: { [other.session.payment]: "mine" } });
-    assert.deepEqual([changed.kind, await refunded(own.session), other.session.refunds], ["changed", [], []]);
-  });
+  await t.test(
+    "putting another order's payment id into an order's metadata does not trigger a refund",
+    async () => {
+      const [own, other] = [await buy(), await buy()];
+      const changed = await operator.changeOrder(own.number, {
+        metadata: { [other.session.payment]: "mine" },
+      });
+      assert.deepEqual(
+        [changed.kind, await refunded(own.session), other.session.refunds],
+        ["changed", [], []],
+      );
+    },
+  );
 
   await t.test(
-    "a pending bank debit holds the goods for days, and buys them when the money arrives",
+    "a pending bank debit extends the hold by days, and becomes an order when the money arrives",
     async () => {
       const buyer = await newBuyer();
       const session = await buyer.checkOut();
@@ -361,19 +387,22 @@ test("the example shop turns every payment into one order or one refund", async 
     assert.equal((await buyer.hold()).status, "released");
   });
 
-  await t.test("a payment callback with an undecided outcome refunds nothing, and is retried", async () => {
-    const buyer = await newBuyer();
-    const session = await buyer.checkOut();
-    Object.assign(session.metadata, { hold: "0".repeat(32) });
-    const paying = pay(session);
-    await eventually("the failure", () => shop.output.stderr.includes("do not refund it yet"), withinMs);
-    Object.assign(session.metadata, { hold: buyer.id });
-    await paying;
-    await assertEnds(buyer, session, "paid", [session]);
-  });
+  await t.test(
+    "if the market cannot decide a payment's outcome, the shop refunds nothing and lets Stripe retry the callback",
+    async () => {
+      const buyer = await newBuyer();
+      const session = await buyer.checkOut();
+      Object.assign(session.metadata, { hold: "0".repeat(32) });
+      const paying = pay(session);
+      await eventually("the failure", () => shop.output.stderr.includes("do not refund it yet"), withinMs);
+      Object.assign(session.metadata, { hold: buyer.id });
+      await paying;
+      await assertEnds(buyer, session, "paid", [session]);
+    },
+  );
 
   await t.test(
-    "callbacks without a recent signature, and others' baskets and orders, are refused",
+    "the shop refuses Stripe callbacks with a wrong or old signature, and requests for another buyer's basket or order",
     async () => {
       const payload = JSON.stringify({ type: "customer.created" });
       const call = async (secret: string, ageSeconds: number, body = payload): Promise<number> => {
@@ -407,7 +436,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "a payment, a cancellation and the end of a hold while the shop is down are handled when it is back",
+    "a shop that was down catches up on a payment, a cancellation and a released hold when it restarts",
     async () => {
       const [early, late] = [await newBuyer(), await newBuyer()];
       const [cancelled, paid] = [await early.checkOut(), await late.checkOut()];
@@ -428,7 +457,8 @@ test("the example shop turns every payment into one order or one refund", async 
       assert.equal(back.headers.get("location"), "/#cancelled");
       await assertEnds(early, cancelled, "refunded", [cancelled]);
 
-      // Without its saved feed position, the shop sees the cancellation again before the last order.
+      // Delete the shop's saved feed position, so that it replays the whole feed. It must not refund the cancellation
+      // twice.
       await shop.stop("SIGKILL");
       standIn.replies.clear();
       rmSync(market.file("position.txt"), { force: true });
@@ -449,7 +479,7 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "a pending, failed or refused refund is not reported as done, and does not block other changes",
+    "the shop reports a refund as done only when Stripe confirms it, and alerts the operator if it fails or is refused",
     async () => {
       const cancelled = async (nextRefund: Session["nextRefund"]) => {
         const { session, number } = await buy();
@@ -476,19 +506,22 @@ test("the example shop turns every payment into one order or one refund", async 
     },
   );
 
-  await t.test("after a restore to an earlier state, the shop follows the changes again", async () => {
-    const mailed = async (customer: string): Promise<void> => {
-      await operator.order({ name: "FishCo", quantity: 1, customer });
-      await shop.says(new RegExp(`^mail to ${customer}`, "m"));
-    };
-    await succeed(market, "backup", market.file("backup"));
-    await mailed("lost");
-    await market.stop();
-    rmSync(market.data, { recursive: true });
-    assert.doesNotMatch(await succeed(market, "restore", market.file("backup")), /no protection/);
-    await market.up();
-    await succeed(market, "key", "resume", `${key.apiKey.id}`);
-    await mailed("after-restore");
-    assert.match(shop.output.stderr, /the market was restored, and lost/);
-  });
+  await t.test(
+    "after the market is restored from an older backup, the shop resumes following the change feed",
+    async () => {
+      const mailed = async (customer: string): Promise<void> => {
+        await operator.order({ name: "FishCo", quantity: 1, customer });
+        await shop.says(new RegExp(`^mail to ${customer}`, "m"));
+      };
+      await succeed(market, "backup", market.file("backup"));
+      await mailed("lost");
+      await market.stop();
+      rmSync(market.data, { recursive: true });
+      assert.doesNotMatch(await succeed(market, "restore", market.file("backup")), /no protection/);
+      await market.up();
+      await succeed(market, "key", "resume", `${key.apiKey.id}`);
+      await mailed("after-restore");
+      assert.match(shop.output.stderr, /the market was restored, and lost/);
+    },
+  );
 });

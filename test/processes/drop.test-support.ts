@@ -8,20 +8,25 @@ import { eventually } from "../../lab/harness/wait.ts";
 export interface Program {
   readonly child: ChildProcess;
   readonly output: Output;
-  /** Resolves to the first match in the program's standard output. Rejects if the program exits first. */
+  /**
+   * Waits until the program's standard output matches `pattern`, and returns the match. Rejects if the program exits
+   * first.
+   */
   says(pattern: RegExp): Promise<RegExpExecArray>;
   stop(signal: NodeJS.Signals): Promise<void>;
 }
 
 const outputTimeoutMs = 120_000;
 
-/** Makes `import "bazaar"` load the sources, because `dist/` is as old as the last `npm ci`. */
+/**
+ * A module hook that resolves `import "bazaar"` to the sources, because `dist/` may be stale since the last `npm ci`.
+ */
 const useSources = `
 import { registerHooks } from "node:module";
 const source = ${JSON.stringify(new URL("../../src/client/index.ts", import.meta.url))};
 registerHooks({ resolve: (name, context, next) => next(name === "bazaar" ? source : name, context) });`;
 
-/** `file` is relative to examples/drop. */
+/** Starts one of the example's programs as a child process. `file` is relative to examples/drop. */
 export function startProgram(file: string, words: readonly string[], variables: object = {}): Program {
   const path = fileURLToPath(new URL(`../../examples/drop/${file}`, import.meta.url));
   const hook = `--import=data:text/javascript,${encodeURIComponent(useSources)}`;

@@ -1,4 +1,4 @@
-/** The shop in examples/drop in a real browser, as docs/run-a-sale.md describes it. */
+/** Tests the example shop in examples/drop in a real browser, following docs/run-a-sale.md. */
 
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
@@ -21,7 +21,9 @@ const guide = read("docs/run-a-sale.md");
 const matches = (text: string, pattern: RegExp): string[] =>
   Array.from(text.matchAll(pattern), ([, found = ""]) => found);
 
-/** The labels and headings that the test has seen. */
+/**
+ * The button labels and headings that the test has encountered. Every label that the guide mentions must be among them.
+ */
 const met = new Set<string>();
 
 async function press(page: Page, name: string): Promise<void> {
@@ -47,7 +49,7 @@ const expires = (page: Page): Promise<unknown> =>
 const choose = (page: Page, size: number): Promise<void> =>
   page.getByRole("radio", { name: new RegExp(`^${size} `) }).check();
 
-test("the guide has the example's flags, variables and code", () => {
+test("docs/run-a-sale.md lists the example shop's real flags and environment variables, and quotes its real code", () => {
   assert.deepEqual(matches(guide, /^\| `(--[\w-]+)/gm).sort(), matches(usage, /^ {2}(--[\w-]+)/gm).sort());
   assert.deepEqual(
     matches(guide.slice(guide.indexOf("| variable |")), /`([A-Z_]+)`/g),
@@ -58,7 +60,7 @@ test("the guide has the example's flags, variables and code", () => {
   for (const file of matches(guide, /`((?:shop|page|demo)\/[\w.]+)`/g)) read(`examples/drop/${file}`);
 });
 
-test("the example does not overwrite an existing directory, and reports an invalid flag", async (t) => {
+test("the example shop's start script refuses an existing data directory or an invalid flag with exit code 2", async (t) => {
   const directory = temporaryDirectory(t);
   for (const [words, message] of [
     [[], /exists, but each start needs a new market/],
@@ -124,7 +126,7 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   await press(ada, "Join the queue");
   await sees(ada, "You are in the draw");
 
-  // A countdown that is safe on a busy machine would slow the test, so the next sale is paused instead.
+  // Waiting out a countdown long enough for a busy machine would be slow. Replace the sale with a paused one instead.
   await operator.endSale("drop");
   assert.equal((await operator.addSale({ name: "drop", products: ["Tern 01"] })).kind, "changed");
   await operator.pauseSale("drop");
@@ -139,7 +141,7 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   await operator.resumeSale("drop");
   for (const page of [ada, ben, cleo]) await sees(page, "It is your turn");
 
-  // Neither request goes out before both buyers have pressed the button.
+  // Delay both hold requests until both buyers have clicked, so that they really compete for the last pair.
   const bothPressed = Promise.withResolvers<void>();
   for (const page of [ada, ben]) {
     await choose(page, 44);
@@ -177,7 +179,7 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   await sees(winner, "They are yours");
   await expires(secondTab);
 
-  // Cleo's payment page expires with her basket, and the rest of the stock is sold.
+  // Cleo's hold is released while she is on the payment page, which must then expire. Meanwhile the stock runs out.
   await choose(cleo, 43);
   await press(cleo, "Put in the basket");
   await press(cleo, "Pay now");
@@ -239,9 +241,9 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   assert.deepEqual([drop.child.exitCode, existsSync(data)], [0, false]);
 });
 
-// office.test.ts uses these screens, and drop-payments.test.ts has the shop's refunds.
+// This runs only at full depth, because office.test.ts covers the same screens, and drop-payments.test.ts the refunds.
 if (isFullDepth) {
-  test("after payment, shipping, exchange and return, the stock matches the shelf and the report matches the balance", {
+  test("through a payment, shipment, exchange and return, stock counts stay correct and the sales report matches Stripe's balance", {
     skip: withoutChromium,
   }, async (t) => {
     const { drop, data, browser, marketUrl, standInUrl, token, operator, wrong, openTab, newBuyer } =
@@ -293,7 +295,8 @@ if (isFullDepth) {
     await office.getByLabel("Your key").fill(token);
     await office.keyboard.press("Enter");
 
-    // One of the nine pairs is missing. Ada's pair is still on the shelf, and is counted.
+    // Staff count 8 pairs on the shelf instead of 9, so one is missing. The count includes Ada's sold but unshipped
+    // pair.
     await follow("Items", small);
     await submit("Count", { "Units counted": "8" }, "Save");
     await assertStock([8, 7], [12, 12]);

@@ -1,4 +1,4 @@
-/** `up --archive` on a data directory that was lost. */
+/** Tests what `up --archive` does when the data directory has been lost, but the archive still has the market. */
 
 import assert from "node:assert/strict";
 import {
@@ -31,7 +31,7 @@ const guard = (start: StartContext) => guardStart(start, undefined, assert.fail)
 const restore = (start: StartContext) =>
   autoRestore(start, { log: { engine: "embedded" }, host: undefined, orders: "1" }, () => {});
 
-test("a market whose data is lost is not created again", async (t) => {
+test("when a market's data directory is lost but its archive exists, `up` does not silently create a new empty market", async (t) => {
   const archive = join(temporaryDirectory(t), "archive");
   const small = { orders: 1, catalogs: 0 };
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
@@ -51,7 +51,7 @@ test("a market whose data is lost is not created again", async (t) => {
   await caughtUp(market);
 
   await t.test(
-    "an archived market blocks a fresh start if it has a hold, but not if it has sold nothing",
+    "a start with an empty data directory is refused if the archived market has a hold, but allowed if it has sold nothing",
     async () => {
       await guard(emptyStart());
       dataOf(await call(`${market.url}/holds`, { body: { name: "FishCo", quantity: 1 } }));
@@ -61,25 +61,28 @@ test("a market whose data is lost is not created again", async (t) => {
   );
 
   let orders = 0;
-  await t.test("a market that still runs is not restored", async () => {
-    let outcome: string | undefined;
-    void restore(emptyStart())
-      .catch(String)
-      .then((result) => {
-        outcome = `${result}`;
-      });
-    for (; outcome === undefined; orders++) {
-      await buy(market);
-      await caughtUp(market);
-    }
-    assert.match(outcome, /still runs/);
-  });
+  await t.test(
+    "--auto-restore refuses to restore a market that is still writing to its archive",
+    async () => {
+      let outcome: string | undefined;
+      void restore(emptyStart())
+        .catch(String)
+        .then((result) => {
+          outcome = `${result}`;
+        });
+      for (; outcome === undefined; orders++) {
+        await buy(market);
+        await caughtUp(market);
+      }
+      assert.match(outcome, /still runs/);
+    },
+  );
   await market.stop();
   rmSync(market.data, { recursive: true });
   backdateArchive(archive);
 
   await t.test(
-    "a start with unchanged flags is refused, and the error lists the ways to recover",
+    "after the data directory is lost, `up` with the same flags is refused, and the error lists the ways to recover",
     async () => {
       await assert.rejects(market.up(), /exited with 2/);
       await market.stop();
@@ -93,29 +96,35 @@ test("a market whose data is lost is not created again", async (t) => {
     },
   );
 
-  await t.test("a damaged archive is neither treated as empty nor partly restored", async () => {
-    for (const [pattern, refusal] of [
-      ["log/*/*/*", /cannot be restored beyond/],
-      ["copies/*/part-*", /no full copy/],
-      ["{copies/*/part-*,market.json}", /token is unknown/],
-    ] as const) {
-      const damaged = copyOfArchive();
-      for (const path of globSync(join(damaged, id, pattern))) truncateSync(path, 5);
-      await assert.rejects(guard(emptyStart(damaged)), /an unknown number of orders/);
-      await assert.rejects(restore(emptyStart(damaged)), refusal);
-    }
-  });
-
-  await t.test("--auto-restore creates nothing, and does not take over an operator's restore", async () => {
-    await assert.rejects(restore(emptyStart(temporaryDirectory(t))), /never creates one/);
-    await assert.rejects(restore(emptyStart(`${archive}.missing`)), /cannot read the archive/);
-    const start = emptyStart();
-    writeFileSync(join(start.data, "restoring"), "");
-    await assert.rejects(restore(start), /interrupted/);
-  });
+  await t.test(
+    "a damaged archive blocks a fresh start, and --auto-restore refuses to restore only part of it",
+    async () => {
+      for (const [pattern, refusal] of [
+        ["log/*/*/*", /cannot be restored beyond/],
+        ["copies/*/part-*", /no full copy/],
+        ["{copies/*/part-*,market.json}", /token is unknown/],
+      ] as const) {
+        const damaged = copyOfArchive();
+        for (const path of globSync(join(damaged, id, pattern))) truncateSync(path, 5);
+        await assert.rejects(guard(emptyStart(damaged)), /an unknown number of orders/);
+        await assert.rejects(restore(emptyStart(damaged)), refusal);
+      }
+    },
+  );
 
   await t.test(
-    "an archived market that was hidden by a missing mount is reported once when it appears",
+    "--auto-restore fails on an empty or missing archive, and does not continue an operator's interrupted restore",
+    async () => {
+      await assert.rejects(restore(emptyStart(temporaryDirectory(t))), /never creates one/);
+      await assert.rejects(restore(emptyStart(`${archive}.missing`)), /cannot read the archive/);
+      const start = emptyStart();
+      writeFileSync(join(start.data, "restoring"), "");
+      await assert.rejects(restore(start), /interrupted/);
+    },
+  );
+
+  await t.test(
+    "if the archive looked empty at startup and another market appears in it later, the operator is warned once",
     async () => {
       const start = emptyStart(temporaryDirectory(t));
       const notes = notesIn(start.data);
@@ -131,22 +140,26 @@ test("a market whose data is lost is not created again", async (t) => {
     },
   );
 
-  // The step above raises the same alarm, and outdated-data.test.ts shows that a running market checks again.
+  // This runs only at full depth: the subtest above raises the same warning, and outdated-data.test.ts covers the
+  // re-check.
   if (isFullDepth) {
-    await t.test("an unreadable archive gives a warning, and an alarm when it is back", async (t) => {
-      const mount = market.file("mount");
-      const second = await startMarket(t, { standalone: true, words: ["--archive", join(mount, "shop")] });
-      await eventually("the warning", () => /was not checked for sales/.test(second.said));
-      await buy(second);
-      mkdirSync(mount);
-      renameSync(copyOfArchive(), join(mount, "shop"));
-      await eventually("the alarm", () => /may be sold twice/.test(second.said), 90_000);
-      assert.match((await second.run("doctor")).stdout, new RegExp(`may be sold twice\\n.*${id}`));
-    });
+    await t.test(
+      "an archive that is unreadable at startup causes a warning, and a second warning about double sales once it can be read",
+      async (t) => {
+        const mount = market.file("mount");
+        const second = await startMarket(t, { standalone: true, words: ["--archive", join(mount, "shop")] });
+        await eventually("the warning", () => /was not checked for sales/.test(second.said));
+        await buy(second);
+        mkdirSync(mount);
+        renameSync(copyOfArchive(), join(mount, "shop"));
+        await eventually("the alarm", () => /may be sold twice/.test(second.said), 90_000);
+        assert.match((await second.run("doctor")).stdout, new RegExp(`may be sold twice\\n.*${id}`));
+      },
+    );
   }
 
   await t.test(
-    "the --create-on host also refuses to start empty, and can restore from the archive",
+    "on etcd, the host named in --create-on also refuses to create an empty market, and restores it with --auto-restore",
     { skip: !hasEtcd && "etcd is not installed" },
     async (t) => {
       const etcd = await EtcdCluster.start(1);
@@ -163,7 +176,7 @@ test("a market whose data is lost is not created again", async (t) => {
   );
 
   await t.test(
-    "--auto-restore finishes its interrupted restore, and later finds the restored market",
+    "--auto-restore completes its own interrupted restore, and after a second data loss restores the newer market",
     async () => {
       const damaged = copyOfArchive();
       for (const path of globSync(`${damaged}/*/log/*/*/*`)) truncateSync(path, 5);
@@ -195,14 +208,17 @@ test("a market whose data is lost is not created again", async (t) => {
     },
   );
 
-  await t.test("status and doctor name what the restore has paused, until it is resumed", async () => {
-    for (const subcommand of ["status", "doctor"]) {
-      const { stdout } = await market.run(subcommand);
-      for (const pattern of [/sale resume drop/g, /webhook resume \d/g, /Keys are suspended/g])
-        assert.equal(stdout.match(pattern)?.length, 1, stdout);
-    }
-    assert.doesNotMatch((await call(`${market.url}/cluster`)).body, /drop|webhook/);
-    dataOf(await call(`${market.url}/sales/drop/resume`, { body: {} }));
-    assert.doesNotMatch(JSON.stringify(await market.status()), /sale resume/);
-  });
+  await t.test(
+    "`status` and `doctor` list the sales, webhooks and API keys that a restore paused, until they are resumed",
+    async () => {
+      for (const subcommand of ["status", "doctor"]) {
+        const { stdout } = await market.run(subcommand);
+        for (const pattern of [/sale resume drop/g, /webhook resume \d/g, /Keys are suspended/g])
+          assert.equal(stdout.match(pattern)?.length, 1, stdout);
+      }
+      assert.doesNotMatch((await call(`${market.url}/cluster`)).body, /drop|webhook/);
+      dataOf(await call(`${market.url}/sales/drop/resume`, { body: {} }));
+      assert.doesNotMatch(JSON.stringify(await market.status()), /sale resume/);
+    },
+  );
 });

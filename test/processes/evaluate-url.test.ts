@@ -1,4 +1,7 @@
-/** Tests `evaluate --url` by following its guide across two network namespaces, and against other kinds of markets. */
+/**
+ * Tests `bazaar evaluate --url` by following docs/cloud-experiment.md across two network namespaces, and against a
+ * market with a dialect and API keys.
+ */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync, symlinkSync } from "node:fs";
@@ -19,14 +22,14 @@ const withoutNamespaces =
   spawnSync("sh", ["-c", "unshare --net ip link add type veth"]).status !== 0 &&
   "needs root, for network namespaces";
 
-/** A network namespace that ends with the terminal. `inside` is the prefix of a command that runs there. */
+/** Creates a network namespace that lasts until the terminal closes. Prefix a command with `inside` to run it there. */
 async function newNamespace(terminal: Terminal): Promise<{ readonly pid: string; readonly inside: string }> {
   const { said } = terminal.type("exec unshare --net sh -c 'ip link set lo up && echo $$ && exec cat'");
   const pid = await eventually("a namespace", () => /^(\d+)\n/.exec(said.stdout)?.[1]);
   return { pid, inside: `BAZAAR_TOKEN=${"0f".repeat(16)} nsenter --net --target ${pid}` };
 }
 
-test("the guide's commands plot two markets of another network namespace", {
+test("the commands in docs/cloud-experiment.md measure a cached and an uncached market over a network, and plot both", {
   skip: withoutNamespaces,
 }, async (t) => {
   const guide = readFileSync(join(root, "docs/cloud-experiment.md"), "utf8");
@@ -66,7 +69,7 @@ test("the guide's commands plot two markets of another network namespace", {
   assert.equal(page.includes("its figures are rough"), !isFullDepth);
 });
 
-test("evaluating a market with a dialect, keys and little stock places exactly the announced orders", async (t) => {
+test("`evaluate --url` places exactly as many orders as it announces, on a market with a dialect, API keys and little stock", async (t) => {
   const market = await startMarket(t, { words: ["--standalone", "--dialect", "flask", "--access", "shop"] });
   const { stdout } = await market.run("key", "add", "clients", "--scope", "checkout");
   const token = /bzk_[\w-]+/.exec(stdout)?.[0] ?? "";

@@ -31,7 +31,7 @@ function remains(markets: string): readonly string[] {
 
 const count = (text: string, part: string): number => text.split(part).length - 1;
 
-test("each experiment has its plots, each killed replica had the intended role, and the order counts add up", async (t) => {
+test("the evaluation report has a plot for each experiment, and its order counts match those on the replicas", async (t) => {
   const evaluation = await evaluate({ quick: true, signal: t.signal }, () => {}, { orders: 1, catalogs: 0 });
   const { faults, latency } = evaluation;
   assert.ok(isSound(evaluation), JSON.stringify(evaluation));
@@ -73,43 +73,46 @@ test("each experiment has its plots, each killed replica had the intended role, 
   assert.equal(isSound({ latency, faults: { ...faults, replicas: withLostOrder } }), false);
 });
 
-// The command starts three whole markets, which only `npm run prove` can afford.
-fullTest("a short evaluation writes a complete page beside other files, and leaves no process", async (t) => {
-  const directory = temporaryDirectory(t);
-  const report = join(directory, "report");
-  mkdirSync(report);
-  for (const name of ["index.html", "notes.txt"]) writeFileSync(join(report, name), "mine");
-  const { child, markets, ended } = start(directory, "--quick", "--json");
-  cleanUp(t, async () => {
-    child.kill("SIGTERM");
-    await ended;
-  });
-  const { code, stdout, stderr } = await ended;
-  assert.equal(code, 0, stderr);
-  const { faults, latency }: Evaluation = JSON.parse(stdout);
-  assert.equal(latency.length, 20);
-  assert.equal(faults.differences, "");
-  assert.deepEqual(readdirSync(report).sort(), ["index.html", "notes.txt"]);
-  assert.equal(readFileSync(join(report, "notes.txt"), "utf8"), "mine");
+// This runs only at full depth (`npm run prove`), because the command starts three complete markets.
+fullTest(
+  "`evaluate --quick` writes a complete HTML report, keeps other files in the directory, and leaves no process running",
+  async (t) => {
+    const directory = temporaryDirectory(t);
+    const report = join(directory, "report");
+    mkdirSync(report);
+    for (const name of ["index.html", "notes.txt"]) writeFileSync(join(report, name), "mine");
+    const { child, markets, ended } = start(directory, "--quick", "--json");
+    cleanUp(t, async () => {
+      child.kill("SIGTERM");
+      await ended;
+    });
+    const { code, stdout, stderr } = await ended;
+    assert.equal(code, 0, stderr);
+    const { faults, latency }: Evaluation = JSON.parse(stdout);
+    assert.equal(latency.length, 20);
+    assert.equal(faults.differences, "");
+    assert.deepEqual(readdirSync(report).sort(), ["index.html", "notes.txt"]);
+    assert.equal(readFileSync(join(report, "notes.txt"), "utf8"), "mine");
 
-  const page = readFileSync(join(report, "index.html"), "utf8");
-  assert.match(page, /<dt>Command<\/dt><dd>bazaar evaluate --quick --json<\/dd>/);
-  assert.deepEqual(remains(markets), []);
+    const page = readFileSync(join(report, "index.html"), "utf8");
+    assert.match(page, /<dt>Command<\/dt><dd>bazaar evaluate --quick --json<\/dd>/);
+    assert.deepEqual(remains(markets), []);
 
-  await t.test("a browser shows the report without an error", { skip: withoutChromium }, async (t) => {
-    const browser = await launchChromium();
-    t.after(() => browser.close());
-    const address = pathToFileURL(join(report, "index.html")).href;
-    const opened = await browser.newPage();
-    const wrong: string[] = [];
-    watchPage(opened, address, wrong);
-    await opened.goto(address);
-    await opened.locator("#latency svg").first().waitFor();
-    assert.deepEqual(wrong, []);
-  });
-});
+    await t.test("a browser shows the report without an error", { skip: withoutChromium }, async (t) => {
+      const browser = await launchChromium();
+      t.after(() => browser.close());
+      const address = pathToFileURL(join(report, "index.html")).href;
+      const opened = await browser.newPage();
+      const wrong: string[] = [];
+      watchPage(opened, address, wrong);
+      await opened.goto(address);
+      await opened.locator("#latency svg").first().waitFor();
+      assert.deepEqual(wrong, []);
+    });
+  },
+);
 
-test("an interrupted run stops its markets, and leaves neither a process nor a directory", async (t) => {
+test("an interrupted `evaluate` stops its markets, and leaves no process or directory behind", async (t) => {
   const directory = temporaryDirectory(t);
   const { child, markets, ended } = start(directory, "--quick", "--out", "new/report");
   cleanUp(t, () => child.kill("SIGKILL"));
@@ -122,7 +125,7 @@ test("an interrupted run stops its markets, and leaves neither a process nor a d
   assert.deepEqual(readdirSync(directory), ["markets"]);
 });
 
-test("a report that cannot be written is refused before anything is measured", async (t) => {
+test("`evaluate` refuses an unwritable --out directory before it measures anything", async (t) => {
   const directory = temporaryDirectory(t);
   const file = join(directory, "file");
   writeFileSync(file, "mine");

@@ -1,4 +1,7 @@
-/** Exports behind an nginx that speaks HTTP/1.0 to the market, as Debian's does unless it is told otherwise. */
+/**
+ * Tests CSV exports through an nginx proxy that uses HTTP/1.0 to reach the market, which is the default of Debian's
+ * nginx.
+ */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
@@ -11,7 +14,7 @@ const skip = skipWithoutProxy("nginx");
 
 const orders = 2 * exportLimits.rowsPerPage + 1;
 
-/** Returns the address of an nginx in front of `upstream`. */
+/** Starts nginx as a reverse proxy for `upstream`, and returns its URL. */
 async function startNginx(t: TestContext, upstream: string): Promise<string> {
   const port = await choosePort();
   const site = `server { listen 127.0.0.1:${port}; location / { proxy_pass ${upstream}; proxy_http_version 1.0; } }`;
@@ -19,7 +22,7 @@ async function startNginx(t: TestContext, upstream: string): Promise<string> {
   return `http://127.0.0.1:${port}`;
 }
 
-/** Starts an export of orders, and resolves when it has read some of them and waits for more. */
+/** Starts a CSV export of orders, and stalls it after the first page by holding back the replica's replies. */
 async function exportPartly(
   { replicas: [replica] }: World,
   url: string,
@@ -36,7 +39,9 @@ async function exportPartly(
   }
 }
 
-test("behind nginx an export is complete, or fails with an error status", { skip }, async (t) => {
+test("behind nginx, a CSV export either arrives complete or fails with an error status, and is never silently truncated", {
+  skip,
+}, async (t) => {
   const world = await worldFor(t);
   await world.post("/orders/batch", {
     orders: Array(orders).fill({ name: "FishCo", quantity: 1, type: "sell" }),
@@ -47,7 +52,7 @@ test("behind nginx an export is complete, or fails with an error status", { skip
   assert.equal(whole.body.trimEnd().split("\r\n").length, 1 + orders);
   assert.equal(whole.body, (await call(`${world.url}/orders?format=csv`)).body);
 
-  // The replica does not answer in time.
+  // Leave the export stalled until it times out. The client must get an error status, not a truncated file.
   const unanswered = await (await exportPartly(world, url)).reply;
   assert.equal(unanswered.status, 503);
   assert.match(await unanswered.text(), /"reason":"unavailable"/);

@@ -1,4 +1,4 @@
-/** Files of items on a real market: imported, exported, edited, and imported while its processes are killed. */
+/** Tests importing and exporting item files on a real market, including imports during which processes are killed. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
@@ -17,14 +17,14 @@ async function run(subcommand: string, ...words: readonly string[]): Promise<str
   return stdout;
 }
 
-/** Writes a file for the market's tests, and returns its path. */
+/** Writes a file into the market's temporary directory, and returns its path. */
 function fileWith(name: string, text: string | Uint8Array): string {
   const path = theMarket().file(name);
   writeFileSync(path, text);
   return path;
 }
 
-test("items are exported, edited as a spreadsheet saves them, and imported again", async () => {
+test("an item export can be edited, saved as tab-separated UTF-16, and imported again", async () => {
   const first = fileWith(
     "first.csv",
     "Preisliste;;\n;;\nArtikel;Preis;Bestand\nKäse;3,50;12\nFishCo;18,99;1\n",
@@ -46,7 +46,7 @@ test("items are exported, edited as a spreadsheet saves them, and imported again
   assert.match(wrong.stderr, /Nothing was imported\.\n +line 3: The price "x" is not a number\./);
 });
 
-test("the subcommand and the client can both map an import's columns, and report what they read", async (t) => {
+test("both `bazaar import --column` and the client library can map a file's column titles to item fields", async (t) => {
   const text = "Ware,Offer,unit,available from\nTea,4.50,kg,2027-03-01 09:00:00+0100\n";
   const named = ["--column", "name=Ware", "--column", "price=Offer"];
   assert.deepEqual((await run("import", fileWith("named.csv", text), "--dry-run", ...named)).split("\n"), [
@@ -65,7 +65,7 @@ test("the subcommand and the client can both map an import's columns, and report
   assert.match(result.warnings[0]?.warning ?? "", /^1 new item starts with a stock of 0/);
 });
 
-test("an import is atomic, whichever processes are killed", async () => {
+test("an import is applied completely or not at all, even if the leader or a front-end is killed during it", async () => {
   const market = theMarket();
   const rows = isFullDepth ? 8_000 : 3_000;
   const victims = ["leader", "frontend-1", ...(isFullDepth ? ["leader"] : [])];
@@ -80,7 +80,8 @@ test("an import is atomic, whichever processes are killed", async () => {
     await market.kill(victim === "leader" ? await market.leader() : victim);
     const { code } = await importing;
     await market.untilHealthy();
-    // An import that was accepted is completed by whoever leads, and one that was not is dropped after a while.
+    // Wait until the import no longer blocks item changes. Any leader completes an accepted import, and drops an
+    // incomplete one after a timeout.
     const after = await eventually(
       "the import to end",
       async () => {
@@ -99,7 +100,7 @@ test("an import is atomic, whichever processes are killed", async () => {
   assert.match(await run("check", "--deep"), /equal at position/);
 });
 
-test("a shop's workbook is recognised, and its stores become locations", async () => {
+test("an Excel export from Square is recognised on import, and its stores become stock locations", async () => {
   const sheet = sheetXml([
     ["Token", "Item Name", "Variation Name", "SKU", "Price", "Current Quantity Pier"],
     ["1", "Latte", "Small", "007", number("3.5"), number("6")],

@@ -1,4 +1,4 @@
-/** A customer is erased from a market of real processes while a replica is away. */
+/** Tests erasing a customer's personal data from a real market while one replica is down. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { call } from "../../lab/harness/http.ts";

@@ -1,4 +1,4 @@
-/** Holds in real processes: they survive the loss of the leader, and end by themselves. */
+/** Tests with real processes that holds survive the loss of the leader, and expire on time. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -55,7 +55,7 @@ async function reasonFor(
   return reason ?? kind;
 }
 
-test("whoever holds the last unit gets it, once, although the leader is killed", async (t) => {
+test("a hold on the last unit survives a leader kill, and confirming it twice creates one order", async (t) => {
   const clients = clientsFor(t);
   const { buyer, operator } = clients;
   const seat = { name: "Front row", quantity: 1 };
@@ -73,7 +73,7 @@ test("whoever holds the last unit gets it, once, although the leader is killed",
   assert.equal((await operator.orders({ reference: key })).orders.length, 1);
 });
 
-test("a hold that expires while the leader is killed returns its unit, once", async (t) => {
+test("a hold that expires during a leader failover returns its unit to the stock exactly once", async (t) => {
   const clients = clientsFor(t);
   const { buyer } = clients;
   const seat = { name: "Balcony", quantity: 1 };

@@ -18,7 +18,9 @@ const withinMs = 40_000;
 const metricsOf = async ({ url }: Market): Promise<string> => (await call(`${url}/metrics`)).body;
 const statusOf = async (host: Market): Promise<string> => (await host.run("status")).stdout;
 
-test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || cannotSetClock }, async (t) => {
+test("a market on three hosts with its log in etcd handles clock, network, etcd and host failures", {
+  skip: (!hasEtcd && "etcd is not installed") || cannotSetClock,
+}, async (t) => {
   const etcd = await startEtcd(t, 1);
   const clock = new WallClock(join(temporaryDirectory(t), "clock"));
   const a = await firstHost(t, etcd.url(), { environment: clock.environment });
@@ -54,7 +56,8 @@ test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || can
         dataOf(await call(`${b.url}/stocks/${name}`, { method: "PATCH", body: { [field]: tomorrow } }));
       const buy = async (name: string): Promise<number> =>
         (await call(`${b.url}/orders`, { body: { name, quantity: 1 } })).status;
-      // On a busy machine another replica may have taken over.
+      // Host a must lead when its clock jumps. On a busy machine another replica may have taken over, so kill other
+      // leaders.
       await eventually(
         "the first host to lead",
         async () => {
@@ -92,35 +95,38 @@ test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || can
     await succeed(b, "heal");
   });
 
-  await t.test("an etcd outage is reported once with etcd's own error, and no host is blamed", async () => {
-    const member = present(etcd.members[0], "a member");
-    const warnings = (): number =>
-      readFileSync(join(b.data, "logs", "order-11.log"), "utf8").split("the engine that keeps").length;
-    const before = warnings();
-    await etcd.kill(member);
-    const downAt = performance.now();
-    // A busy host can miss a single request for its status.
-    let blamedInRow = 0;
-    await eventually("records of hosts to be out of date", async () => {
-      const { silentHosts } = await b.status();
-      blamedInRow = silentHosts === undefined ? 0 : blamedInRow + 1;
-      assert.ok(blamedInRow < 3, `blamed: ${silentHosts}`);
-      return blamedInRow === 0 && performance.now() - downAt > 7_000;
-    });
-    assert.match(await statusOf(b), /^requests to the engine that keeps the log fail: .*etcd/m);
-    await untilMetric(b.url, /^bazaar_engine_failing\{process="order-21".*\} 1$/m);
-    assert.equal((await call(`${b.url}/readyz`)).status, 503);
-    assert.ok(warnings() - before < 10, `${warnings() - before} warnings`);
-    etcd.startMember(member);
-    await allReady([a, b, c]);
-    await eventually(
-      "the engine not to be named",
-      async () => !(await statusOf(b)).includes("requests to the engine"),
-      withinMs,
-    );
-  });
+  await t.test(
+    "an etcd outage is reported with etcd's own error, without flooding the log or reporting hosts as silent",
+    async () => {
+      const member = present(etcd.members[0], "a member");
+      const warnings = (): number =>
+        readFileSync(join(b.data, "logs", "order-11.log"), "utf8").split("the engine that keeps").length;
+      const before = warnings();
+      await etcd.kill(member);
+      const downAt = performance.now();
+      // Tolerate two reports of a silent host in a row, because a busy host can miss a status request.
+      let blamedInRow = 0;
+      await eventually("records of hosts to be out of date", async () => {
+        const { silentHosts } = await b.status();
+        blamedInRow = silentHosts === undefined ? 0 : blamedInRow + 1;
+        assert.ok(blamedInRow < 3, `blamed: ${silentHosts}`);
+        return blamedInRow === 0 && performance.now() - downAt > 7_000;
+      });
+      assert.match(await statusOf(b), /^requests to the engine that keeps the log fail: .*etcd/m);
+      await untilMetric(b.url, /^bazaar_engine_failing\{process="order-21".*\} 1$/m);
+      assert.equal((await call(`${b.url}/readyz`)).status, 503);
+      assert.ok(warnings() - before < 10, `${warnings() - before} warnings`);
+      etcd.startMember(member);
+      await allReady([a, b, c]);
+      await eventually(
+        "the engine not to be named",
+        async () => !(await statusOf(b)).includes("requests to the engine"),
+        withinMs,
+      );
+    },
+  );
 
-  await t.test("a dead host stays in the metrics until it is removed", async () => {
+  await t.test("a dead host is shown as down in the metrics until `member remove` removes it", async () => {
     assert.match((await b.run("member", "remove", "c")).stderr, /The host c is running/);
     c.supervisor.kill("SIGKILL");
     await eventually(

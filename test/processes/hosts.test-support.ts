@@ -1,4 +1,4 @@
-/** Hosts of one market. They share this machine, so each has a data directory and ports of its own. */
+/** Starts several hosts of one market on this machine, each with its own data directory and ports. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
@@ -8,7 +8,10 @@ import { startMarket } from "./market.test-support.ts";
 export const secretOf = ({ data }: Pick<Market, "data">): string =>
   readFileSync(join(data, "secret"), "utf8").trim();
 
-/** Starts the host `a`, with the replica order-1. */
+/**
+ * Creates a market by starting its first host, `a`, which runs the replica order-1. `url` is the external log's
+ * address.
+ */
 export function firstHost(t: TestContext, url: string, options: MarketOptions = {}): Promise<Market> {
   const words = ["--log", url, "--host-name", "a", ...(options.words ?? [])];
   return startMarket(t, { orders: 1, catalogs: 0, ...options, words });

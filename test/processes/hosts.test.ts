@@ -18,7 +18,7 @@ import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-suppor
 
 const skip = hasEtcd ? false : "etcd is not installed";
 
-/** Restores the backup into a new data directory for `startMarket`. */
+/** Restores a backup into a new data directory. Returns the `startMarket` options that use that directory. */
 async function restored(backup: string, ...words: readonly string[]) {
   const directory = `${backup}.restored`;
   const { code, stderr } = await bazaar("restore", backup, "--data", directory, ...words);
@@ -26,14 +26,14 @@ async function restored(backup: string, ...words: readonly string[]) {
   return { prepare: (data: string) => renameSync(directory, data) };
 }
 
-/** All orders up to a position, as a spreadsheet. */
+/** Returns a replica's CSV export of all orders up to log position `position`. */
 async function ordersOf(market: Market, replica: string, position: number): Promise<string> {
   const { code, stdout, stderr } = await market.run("export", replica, "--through", `${position}`);
   assert.equal(code, 0, stderr);
   return stdout;
 }
 
-test("a market moves from one machine to three hosts, survives the loss of one with its etcd member, and moves back", {
+test("a market is moved by backup from one machine to three hosts on etcd, survives losing a host, and is moved back intact", {
   skip,
 }, async (t) => {
   const etcd = await EtcdCluster.start(3);
@@ -67,7 +67,7 @@ test("a market moves from one machine to three hosts, survives the loss of one w
     [undefined, "a", "c"],
   );
 
-  // A trace has the steps of other hosts, also if they are already watched for other events.
+  // A request trace must include steps on other hosts, even if this host already has a less detailed watch running.
   await c.watch();
   const kinds = new Set<string>();
   const tracing = new AbortController();
@@ -83,7 +83,7 @@ test("a market moves from one machine to three hosts, survives the loss of one w
   tracing.abort();
   await watched;
 
-  // A subcommand acts on the processes of any host.
+  // `bazaar kill` on host c can kill a process that runs on host b.
   const { code, stderr } = await c.run("kill", "order-11");
   assert.deepEqual([code, stderr], [0, "order-11 was killed\n"]);
 
@@ -122,7 +122,9 @@ test("a market moves from one machine to three hosts, survives the loss of one w
   assert.ok(all.startsWith(first) && all.length > first.length);
 });
 
-test("a host without the market's secret cannot join, and says what it needs", { skip }, async (t) => {
+test("a host cannot join a market without the right BAZAAR_SECRET, and the error says what is wrong", {
+  skip,
+}, async (t) => {
   const etcd = await EtcdCluster.start(1);
   cleanUp(t, () => etcd.close());
   const [endpoint] = etcd.options.endpoints;
@@ -140,7 +142,9 @@ test("a host without the market's secret cannot join, and says what it needs", {
   );
 });
 
-test("with --create-on, hosts that start at once run one market", { skip }, async (t) => {
+test("with --create-on, hosts that start at the same time form one market instead of two", {
+  skip,
+}, async (t) => {
   const etcd = await EtcdCluster.start(1);
   cleanUp(t, () => etcd.close());
   const start = (name: string): Promise<Market> =>

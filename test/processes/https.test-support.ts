@@ -1,4 +1,4 @@
-/** HTTPS requests to a server on this machine, whose certificate is verified for `shopName`. */
+/** Sends HTTPS requests to a local test server, verifying its certificate against the host name `shopName`. */
 import { once } from "node:events";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { type RequestOptions, request } from "node:https";

@@ -1,4 +1,4 @@
-/** A market with more items than one log entry can create. */
+/** Tests a market whose initial items do not fit into one log entry. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
@@ -13,7 +13,7 @@ const items = Array.from({ length: count }, (_, i) => ({
   quantity: 10,
 }));
 
-test("a market of many items is created completely, and restarts only with the same market file", async (t) => {
+test("a market with 2,500 initial items is created over several log entries, and refuses to restart with a different market file", async (t) => {
   const definition = { name: "large", resource: "goods", items };
   const market = await startMarket(t, { orders: 1, catalogs: 1, definition });
   const last = dataOf(await call(`${market.url}/goods/${count}`));

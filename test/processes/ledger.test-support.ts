@@ -1,6 +1,7 @@
 /**
- * A client that remembers every acknowledged order, to verify them all later. Orders have keys, so that one with an
- * unknown outcome can be repeated. Every purchase is followed by a sale of the same units, so that nothing sells out.
+ * A test client that remembers every acknowledged order, so that it can verify them all later. Every request has an
+ * idempotency key, so an order with an unknown outcome can be retried. Buy and sell orders alternate, so that nothing
+ * sells out.
  */
 import assert from "node:assert/strict";
 import { type Answer, call } from "../../lab/harness/http.ts";
@@ -21,7 +22,9 @@ const ordersPerBatch = 1_000;
 const itemCount = 10;
 const pageOrders = 1_000;
 const newestOrders = 1_000;
-/** The longest allowed reference: a wide order takes about a kilobyte wherever it is stored. */
+/**
+ * The maximum length of an order's reference. `wide` orders are padded to it, so that each takes about 1 kB to store.
+ */
 const referenceCharacters = 128;
 const retriedWithinMs = 60_000;
 
@@ -41,9 +44,9 @@ interface OrderAnswer {
 
 export class Ledger {
   readonly #market: Market;
-  /** Acknowledged orders by number, as they were acknowledged. */
+  /** The acknowledged orders by order number, with the fields that the market returned. */
   readonly #acknowledged = new Map<number, Facts>();
-  /** Orders that may have been carried out, by key. */
+  /** Orders whose outcome is unknown (status 504), by idempotency key. */
   readonly #unknown = new Map<string, OrderBody>();
   #orders = 0;
   #keys = 0;
@@ -56,7 +59,10 @@ export class Ledger {
     return this.#acknowledged.size;
   }
 
-  /** Place this many orders in batches. Each batch is retried under its key until all of its orders are decided. */
+  /**
+   * Places `count` orders in batches. Each batch is retried with the same idempotency key until all its orders are
+   * decided.
+   */
   async place(count: number, { wide = false }: { readonly wide?: boolean } = {}): Promise<void> {
     for (let left = count; left > 0; left -= ordersPerBatch) {
       const orders = Array.from({ length: Math.min(left, ordersPerBatch) }, () => this.#next(wide));
@@ -77,7 +83,7 @@ export class Ledger {
     }
   }
 
-  /** Send one order once, whatever the answer is. */
+  /** Sends one order without retrying, records the outcome, and returns the response even if it is an error. */
   async attempt({ wide = false }: { readonly wide?: boolean } = {}): Promise<Answer> {
     const order = this.#next(wide);
     const key = this.#nextKey();
@@ -88,8 +94,8 @@ export class Ledger {
   }
 
   /**
-   * Repeat the orders with an unknown outcome, and then check that every acknowledged order exists unchanged, and that
-   * there are no others. Unless `all` is set, only the newest orders are checked.
+   * Retries the orders with an unknown outcome. Then asserts that the market has every acknowledged order unchanged,
+   * and no other orders. Unless `all` is set, only the newest 1,000 orders are checked.
    */
   async verify({ all = isFullDepth }: { readonly all?: boolean } = {}): Promise<void> {
     for (const [key, order] of this.#unknown)
@@ -115,7 +121,7 @@ export class Ledger {
     assert.equal(found, expected.length, "acknowledged orders are missing");
   }
 
-  /** Repeat a request under its key until it is answered. Returns the `data` of the answer. */
+  /** Retries a request with the same idempotency key while it gets 503 or 504. Returns the `data` of the reply. */
   async #send(path: string, body: unknown, key: string): Promise<unknown> {
     const answered = async (): Promise<Answer | undefined> => {
       const answer = await call(`${this.#market.url}${path}`, { body, key });

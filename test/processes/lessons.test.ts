@@ -1,8 +1,8 @@
 /**
- * Runs the lessons of docs/course exactly as written, one after the other on one market: every command is taken from
- * its page and typed as it stands there, and every line that a page shows must really appear, in `watch` or under a
- * command, before the next command is typed. A lesson's check must fail before, and succeed after. Only the port is
- * replaced, by a free one.
+ * Runs the lessons in docs/course exactly as written, one after another on one market. Each command is taken from the
+ * lesson's page, with only the port replaced. Each line of output on the page must really appear (from `watch` or from
+ * a command) before the next command runs. The command that checks a lesson must fail before the lesson and succeed
+ * after it.
  */
 
 import assert from "node:assert/strict";
@@ -34,7 +34,7 @@ function readPage(name: string): { readonly title: string; readonly blocks: read
   return { title: /^# \d\. (.*)/.exec(page)?.[1] ?? "", blocks };
 }
 
-/** Normalises a line by masking replica names, order numbers and times. */
+/** Normalises a line of output for comparison, by masking numbers, hashes and item names that vary between runs. */
 function shapeOf(line: string): string {
   return (
     line
@@ -70,8 +70,9 @@ for (const page of pages) {
   const { title, blocks } = readPage(page);
   const check = present(blocks.at(-1)?.lines[0], "the check");
 
-  test(`${page}: ${title}`, async () => {
-    // After an earlier fault the leadership returns to order-3, which must not coincide with this lesson's fault.
+  test(`the lesson ${page} (${title}) works as written`, async () => {
+    // Wait until leadership has returned to order-3 after the previous lesson, so that the transfer cannot disturb this
+    // one.
     await poll(
       async () => dataOf(await call(`http://${address}/cluster`)).leader === "order-3",
       shownWithinMs,
@@ -89,7 +90,7 @@ for (const page of pages) {
       return code;
     };
 
-    // lab/lessons/progress.test.ts shows that no lesson's check passes after only some of its steps.
+    // A normal run checks the failing case only for the first lesson. lab/lessons/progress.test.ts covers it for all.
     if (isFullDepth || page === pages[0]) {
       assert.equal(await type(check), 3, "nothing was done yet");
       await eventually("why", () => /No order names this lesson/.test(heard()));
@@ -110,7 +111,7 @@ for (const page of pages) {
   });
 }
 
-test("the overview lists every lesson by its page title, and marks all lessons as seen", async () => {
+test("after all lessons are done, the lesson overview lists each one by its title and marks it as seen", async () => {
   const shown = await terminal.run(readPage("README.md").blocks.at(-1)?.lines[0]);
   for (const page of pages) {
     const line = shown.split("\n").find((each) => each.includes(page));

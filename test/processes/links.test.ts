@@ -1,4 +1,6 @@
-/** Links between processes are cut and slowed on purpose: the market behaves as in a partition, until `heal`. */
+/**
+ * Tests `bazaar cut` and `bazaar slow`, which simulate partitions and slow links between processes until `bazaar heal`.
+ */
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
@@ -10,17 +12,22 @@ import { Ledger } from "./ledger.test-support.ts";
 import { isFullDepth, leaseWithinMs, shareMarket, succeed } from "./market.test-support.ts";
 import { assertReplicasAgree, preferredReplicaLeads } from "./recovery.test-support.ts";
 
-/** Guarantee P6 promises failover in about a second. The rest allows for a busy machine. */
+/**
+ * The availability guarantee (P6 in GUARANTEES.md) promises failover in about a second. The extra time allows for a
+ * busy machine.
+ */
 const failoverMsMax = 5_000;
 const leader = "order-3";
 const followers = ["order-1", "order-2"] as const;
 const item = "BoarCo";
-/** A front-end must notice the change within this many reads. */
+/** A front-end must notice that its link was cut or healed within this many reads. */
 const readsMax = 15;
 
 const theMarket = shareMarket({ frontends: 2, catalogs: 1 });
 let ledger: Ledger | undefined;
-/** Tracks all orders. It is valid only until a test orders without it. */
+/**
+ * The shared client that records every order. Its verification fails once a test has placed an order without using it.
+ */
 const theLedger = (): Ledger => {
   ledger ??= new Ledger(theMarket());
   return ledger;
@@ -43,7 +50,7 @@ async function stepsDown(market: Market, name: string): Promise<void> {
   await eventually(`${name} to step down`, async () => (await market.process(name)).state !== "leader");
 }
 
-/** The median time until an order is answered. */
+/** Places 11 orders, and returns their median latency in milliseconds. */
 async function orderMs(): Promise<number> {
   const took: number[] = [];
   for (let i = 0; i < 11; i++) {
@@ -62,7 +69,7 @@ test("a slow follower does not delay orders, but a slow leader delays every orde
   assert.deepEqual(links, { cuts: [], slows: [{ name: followers[0], delayMs: 400, loss: 0.01 }] });
   const followerMs = await orderMs();
   assert.match(await succeed(market, "slow", followers[0], "0"), /no longer slowed/);
-  // With a lagging follower, or with losses, a slow leader could miss its majority and step down.
+  // Let the follower catch up first. With a lagging follower or packet loss, a slow leader could lose its quorum.
   await assertReplicasAgree(market, theLedger());
   await undisturbed();
   await market.ask({ verb: "slow", name: leader, delayMs: 50, loss: 0 });
@@ -74,7 +81,8 @@ test("a slow follower does not delay orders, but a slow leader delays every orde
   await healed(market);
 });
 
-// The Raft scenario partitioned-replica-does-not-disturb.txt shows this, and lessons.test.ts cuts one direction.
+// This runs only at full depth, because the Raft scenario partitioned-replica-does-not-disturb.txt and lessons.test.ts
+// cover it.
 fullTest("a follower that can send but not receive does not depose the leader", async () => {
   const market = await undisturbed();
   const timeline = await market.watch();
@@ -92,7 +100,7 @@ fullTest("a follower that can send but not receive does not depose the leader", 
   await healed(market);
 });
 
-// The test below makes a leader step down too.
+// This runs only at full depth, because the next test also makes a leader step down.
 fullTest("a leader that can send to its followers but not receive from them steps down", async () => {
   const market = await undisturbed();
   for (const follower of followers) await succeed(market, "cut", follower, leader, "--one-way");
@@ -121,7 +129,8 @@ test("a leader that is cut off from both followers steps down, another one leads
   assert.ok((behind.position ?? 0) < (ahead.position ?? 0), "nothing reaches it");
   assert.match((await market.run("status")).stdout, /order-3 and order-1 are cut off from each other/);
 
-  // The link faults survive a restart of the process, and no peer notices its exit.
+  // The cuts must outlive a restart of the isolated replica. As in a real partition, its peers must not notice its
+  // exit.
   await market.kill(leader);
   const again = await eventually("it to be back", async () => {
     const row = await market.process(leader);
@@ -144,7 +153,7 @@ const partitions = [
 ] as const;
 
 for (const [what, ...words] of partitions.slice(0, isFullDepth ? 3 : 1)) {
-  test(`a front-end ${what} serves no stale data, and recovers`, async (t) => {
+  test(`a front-end ${what} never serves stale stock, and recovers when the link is healed`, async (t) => {
     const market = await undisturbed();
     const [near = "", far = ""] = await market.frontendUrls();
     const path = `/stocks/${item}`;
@@ -155,7 +164,9 @@ for (const [what, ...words] of partitions.slice(0, isFullDepth ? 3 : 1)) {
       left--;
     };
     let left = Number(dataOf(await call(near + path)).quantity);
-    /** Buys at the near front-end, and then reads at the far one, which must show the latest state or refuse. */
+    /**
+     * Buys at the connected front-end, then reads at the partitioned one, which must show the new stock or answer 503.
+     */
     const isRefused = async (): Promise<boolean> => {
       await buy(near);
       const read = await call(far + path);

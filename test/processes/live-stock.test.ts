@@ -1,4 +1,7 @@
-/** Live stock on real processes: through a change of leader, without a leader, and at its limits. */
+/**
+ * Tests the live stock stream (`GET /live`) with real processes: during a failover, without a leader, and at its
+ * limits.
+ */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { call, dataOf, metric } from "../../lab/harness/http.ts";
@@ -12,8 +15,8 @@ import { cleanUp, startMarket } from "./market.test-support.ts";
 const buy = async (url: string, name: string) =>
   dataOf(await call(`${url}/orders`, { body: { name, quantity: 1 } }));
 
-describe("live stock", { concurrency: true, timeout: 200_000 }, () => {
-  test("survives a leader's crash, and marks stale figures", async (t) => {
+describe("the live stock stream", { concurrency: true, timeout: 200_000 }, () => {
+  test("a live stock stream continues after a leader failover, and marks its counts as stale while there is no leader", async (t) => {
     const market = await startMarket(t, { catalogs: 1 });
     const { url } = market;
     const page = await openPage(`${url}/live?name=FishCo`);
@@ -35,7 +38,7 @@ describe("live stock", { concurrency: true, timeout: 200_000 }, () => {
     await market.stop();
   });
 
-  test("refuses streams and pages beyond its limits, and leaves connections for orders", async (t) => {
+  test("live stock streams beyond the limits on items and connections get 503, while orders are still served", async (t) => {
     const { streams } = liveLimits;
     const items = Array.from({ length: streams + 1 }, (_, i) => ({
       name: `Seat${i}`,
@@ -72,7 +75,7 @@ describe("live stock", { concurrency: true, timeout: 200_000 }, () => {
     pages.push(await openPage(`${url}/live?name=Seat${streams}`));
   });
 
-  test("ends when a buyer's token expires", async (t) => {
+  test("a live stock stream ends when the buyer's token expires", async (t) => {
     const world = await worldFor(t);
     const buyer = await buyerOf(await addKey(world, "checkout"), "ann", {
       exp: Math.ceil(Date.now() / 1_000) + 6,

@@ -1,6 +1,6 @@
 /**
- * A log that has lost its data, or was replaced by an older copy. Nothing that an operator tries sells the same units
- * again, and the commands in the message of the failure lead to a market that has every order.
+ * Tests a market whose log has lost its data or was replaced by an older copy. Whatever the operator tries, no unit may
+ * be sold twice. The commands suggested by the error message must recover a market with every order.
  */
 
 import assert from "node:assert/strict";
@@ -32,7 +32,7 @@ async function sellEverything({ url }: Market): Promise<void> {
   assert.equal(dataOf(await call(`${url}/orders`, { ...allFish, key: "all" })).number, 0);
 }
 
-/** Resolves to the error message of a failed replica on this host. */
+/** Waits until the replica `name` on this host has failed, and returns its error message. */
 function failureOf(market: Market, name: string): Promise<string> {
   return eventually(`${name} to fail`, async () => (await market.process(name)).failure, 30_000);
 }
@@ -42,7 +42,10 @@ async function assertSellsNothing({ url }: Market): Promise<void> {
   assert.notEqual((await call(`${url}/orders`, allFish)).status, 200);
 }
 
-/** Types the commands that `status` shows for this replica. Resolves to the data directory of the running market. */
+/**
+ * Runs the recovery commands that `status` prints for a failed replica, and checks the restored market. Returns its
+ * data directory.
+ */
 async function rescue(t: TestContext, market: Market, name: string, newLog = ""): Promise<{ data: string }> {
   const { stdout } = await market.run("status");
   const message = stdout.slice(stdout.indexOf(`\n${name} has failed`));
@@ -67,7 +70,7 @@ async function rescue(t: TestContext, market: Market, name: string, newLog = "")
   return { data: `${market.data}/restored` };
 }
 
-test("after etcd has lost its data, no new or emptied replica bootstraps the market anew", {
+test("after etcd loses its data, neither a new host nor a wiped replica creates the market again with full stock", {
   skip: !hasEtcd && "etcd is not installed",
 }, async (t) => {
   const etcd = await startEtcd(t, 1);
@@ -104,7 +107,7 @@ test("after etcd has lost its data, no new or emptied replica bootstraps the mar
   assert.equal(dataOf(await call(`${joined.url}/stocks/FishCo`)).quantity, 0);
 });
 
-test("after PostgreSQL was restored from a dump, no replica leads on the older log, not even that of a new host", {
+test("after PostgreSQL is rolled back to an older dump, no replica becomes leader, not even one on a newly joined host", {
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("single");
@@ -129,11 +132,11 @@ test("after PostgreSQL was restored from a dump, no replica leads on the older l
   await eventually("the new host to hear of it", () => /the log lacks entries/.test(b.said));
   assert.equal(await isLed(), false);
   await b.stop();
-  // The test above follows the same advice on etcd.
+  // A normal run skips the recovery commands here, because the previous test already runs them on etcd.
   if (isFullDepth) await rescue(t, a, "order-1", urlOf("second"));
 });
 
-test("a host that has continued alone on an older log stops when a host with the lost entries returns", {
+test("a host that kept selling on a rolled-back PostgreSQL log stops when a host that has the lost entries returns", {
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("single");
@@ -161,7 +164,7 @@ test("a host that has continued alone on an older log stops when a host with the
   await assertSellsNothing(b);
 });
 
-test("an outdated copy of the only replica's directory is refused, and its database survives a lost log", async (t) => {
+test("a single replica refuses to run from an outdated copy of its directory, and its orders can be recovered if only its log is lost", async (t) => {
   const market = await startMarket(t, { orders: 1, catalogs: 0 });
   const directory = market.replicaDirectory("order-1");
   const replaceBy = async (copy: string): Promise<void> => {

@@ -1,4 +1,4 @@
-/** `drain` and `doctor` on real processes. */
+/** Tests `bazaar drain` and `bazaar doctor` with real processes. */
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -39,7 +39,7 @@ async function startEngine(t: TestContext): Promise<string> {
   return `etcd://${endpoint?.host}:${endpoint?.port}`;
 }
 
-test("no order fails when the leader's host, one of three under load, is drained and stopped", {
+test("on three hosts under load, no order fails while the leader's host is drained and stopped", {
   skip,
 }, async (t) => {
   const url = await startEngine(t);
@@ -53,7 +53,7 @@ test("no order fails when the leader's host, one of three under load, is drained
     return frontends.filter(({ reaches }) => reaches?.length === 3).length === 3;
   });
   if ((await a.leader()) !== "order-1") {
-    // Starting two hosts can delay the leader until it is replaced. Draining them returns the leadership.
+    // Starting b and c may have slowed host a enough to lose the leadership. Draining both hands it back to host a.
     for (const host of [b, c]) await drain(host);
     for (const host of [b, c]) await succeed(host, "drain", "--undo");
   }
@@ -67,7 +67,7 @@ test("no order fails when the leader's host, one of three under load, is drained
       if (!isFullDepth) await sleep(30);
     }
   };
-  // Like a load balancer, these clients leave a host that is not ready.
+  // Like a load balancer, these clients stop using their host as soon as its `/readyz` fails.
   const leaving = [a, a].map((host) => shop(host, async () => isShopping && (await readiness(host)) === 200));
   const staying = [b, b, c, c].map((host) => shop(host));
   const moreOrders = (least = outcomes.length + 20) =>

@@ -1,7 +1,9 @@
 /**
- * Markets of real processes for tests. Each ends with its test, and shows what its processes wrote last if the test
- * failed: a process that exited unexpectedly is restarted so quietly that the failure itself does not mention it.
- * If the preferred replica starts too slowly to win the first election, a start also waits for the transfer of leadership to it.
+ * Starts markets of real processes for tests. A market is stopped when its test ends. If the test failed, the last
+ * output of each process is printed, because the supervisor restarts a crashed process silently, so the assertion error
+ * alone would not reveal the crash.
+ *
+ * Starting a market also waits until its preferred replica leads, even if another replica won the first election.
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -11,10 +13,15 @@ import { after, afterEach, before, type TestContext } from "node:test";
 import { Market, type MarketOptions } from "../../lab/harness/market.ts";
 import { present } from "../../src/lib/assert.ts";
 
-/** Whether tests run at full depth (`npm run prove`) instead of the short form of `npm run test:all`. */
+/**
+ * Whether this is a full-depth run (`npm run prove`), with more cases and load than a normal run (`npm run test:all`).
+ */
 export const isFullDepth = process.env.BAZAAR_TEST_DEPTH === "full";
 
-/** A front-end gets no lease for up to 16 s after a slow acknowledgement, which can happen several times in a row. */
+/**
+ * How long tests wait for a front-end to get a cache lease. The leader withholds leases for up to 16 s after each slow
+ * acknowledgement, which can happen several times in a row.
+ */
 export const leaseWithinMs = 60_000;
 
 const freshStatusWithinMs = 3_000;
@@ -44,13 +51,16 @@ export function temporaryDirectory(t: TestContext): string {
   return directory;
 }
 
-/** `context` is a test's context, or the argument of its hooks. Node's types lack the fields used here. */
+/**
+ * Prints the market's last output if the test failed. `context` is `unknown`, because Node's types lack its `passed`
+ * field.
+ */
 function describeFailure(context: unknown, market: Market | undefined): void {
   const { name, passed } = context as { readonly name: string; readonly passed: boolean };
   if (!passed) console.error(`${name} failed. Its market's last words:\n${market?.describe()}`);
 }
 
-/** Start a market for one test. */
+/** Starts a market for one test, and stops it when the test ends. */
 export async function startMarket(
   t: TestContext,
   options: MarketOptions = {},
@@ -66,7 +76,7 @@ export async function startMarket(
   return market;
 }
 
-/** Start one market for all tests of the file. Call this once, outside of the tests. */
+/** Starts one market that all tests of a file share, and returns a getter for it. Call this once, at the top level. */
 export function shareMarket(options: MarketOptions = {}): () => Market {
   let market: Market | undefined;
   before(async () => {

@@ -1,4 +1,7 @@
-/** Order replicas are added and removed while orders continue: a lost one is replaced, a group grows and shrinks. */
+/**
+ * Tests adding and removing order replicas while orders continue: replacing a lost replica, and resizing the Raft
+ * group.
+ */
 
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
@@ -12,7 +15,7 @@ const scene = shareFixture({ catalogs: 1, frontends: 2 });
 
 const member = (...words: string[]): Promise<string> => succeed(scene().market, "member", ...words);
 
-/** Formats the members according to the leader's log, with learners in parentheses. */
+/** Returns the ids of the Raft group's members according to the leader, with learners in parentheses: `1 2 (4)`. */
 async function members(): Promise<string> {
   // Leadership moves to a new replica soon after it has joined, and for a moment nobody leads.
   const said = await eventually("a leader", async () => {
@@ -22,7 +25,7 @@ async function members(): Promise<string> {
   return said.map(({ id, role }) => (role === "voter" ? `${id}` : `(${id})`)).join(" ");
 }
 
-test("while a replica is down, no other can be removed, and it can be replaced while orders continue", async () => {
+test("while one of three replicas is down, removing a healthy one is refused, but the dead one can be replaced under load", async () => {
   const { market, ledger } = scene();
   await ledger.place(200);
   await market.hold("order-1");
@@ -49,7 +52,7 @@ test("while a replica is down, no other can be removed, and it can be replaced w
 });
 
 if (isFullDepth) {
-  test("a group grows to five, survives a restart, and shrinks back, its leader first", async () => {
+  test("a Raft group grows to five replicas, survives a restart, and shrinks to three again, starting with its leader", async () => {
     const { market, ledger } = scene();
     await whileOrdersFlow(ledger, async () => {
       await member("add");
@@ -72,7 +75,7 @@ if (isFullDepth) {
   });
 }
 
-// At the standard depth, replica-changes.test.ts covers resuming an earlier supervisor's change.
+// This runs only at full depth, because replica-changes.test.ts also covers resuming an interrupted membership change.
 fullTest(
   "if the supervisor is killed while adding a replica, the next supervisor finishes the change",
   async () => {

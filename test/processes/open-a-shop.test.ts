@@ -1,4 +1,4 @@
-/** The commands of docs/open-a-shop.md, typed as they are written there. Only the port is another, so that it is free. */
+/** Runs the commands in docs/open-a-shop.md exactly as written, except that the market listens on a free port. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
@@ -8,7 +8,7 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 
-test("the guide leads to a closed market with a paid order", async (t) => {
+test("following docs/open-a-shop.md produces a paid order on a market that refuses anonymous orders", async (t) => {
   const page = readFileSync(join(root, "docs/open-a-shop.md"), "utf8");
   const [first = "", keys, hold, confirm, stranger] = Array.from(
     page.matchAll(/^```sh\n(.*?)\n```/gms),
@@ -40,7 +40,7 @@ test("the guide leads to a closed market with a paid order", async (t) => {
   );
 
   await t.test(
-    "a restart makes no second key, and undoes no change of the defaults or the access",
+    "restarting the new shop creates no second admin key, and keeps the changed item defaults and access mode",
     async () => {
       dataOf(await call(`${url}/item-defaults`, { token, method: "PATCH", body: { coversBundles: false } }));
       dataOf(

@@ -1,4 +1,4 @@
-/** Orders have priority over other requests: the short form of `npm run proof -- orders-first`. */
+/** Tests that orders have priority over other requests. This is a short version of `npm run proof -- orders-first`. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { statSync } from "node:fs";
@@ -12,35 +12,41 @@ import { isFullDepth, startMarket, temporaryDirectory } from "./market.test-supp
 
 const items = isFullDepth ? 5_000 : 2_000;
 
-test("orders are accepted while other requests compete, and an export that nobody reads does no harm", async (t) => {
+test("heavy traffic of other kinds, such as queries and exports, does not cause orders to be refused", async (t) => {
   const directory = temporaryDirectory(t);
   const market = await startMarket(t, largeMarket(directory, items));
 
-  await t.test("no order is refused while all kinds of requests compete", async () => {
-    const findings = new Findings("orders-first");
-    const options = {
-      orders: isFullDepth ? 20_000 : 2_000,
-      seconds: isFullDepth ? 3 : 1,
-      kinds: loadKinds,
-      onlyTogether: true,
-    };
-    await proveOrdersFirst(market, options, findings);
-    // Delays and elections are checked by `npm run proof`: here other tests share the processors.
-    const refusals = findings.faults.filter((fault) => !/ elections$/.test(fault));
-    assert.deepEqual(refusals, []);
-  });
+  await t.test(
+    "no order is refused while the market is loaded with every other kind of request at once",
+    async () => {
+      const findings = new Findings("orders-first");
+      const options = {
+        orders: isFullDepth ? 20_000 : 2_000,
+        seconds: isFullDepth ? 3 : 1,
+        kinds: loadKinds,
+        onlyTogether: true,
+      };
+      await proveOrdersFirst(market, options, findings);
+      // Ignore latency and elections here, because other tests share the CPU. `npm run proof` checks those.
+      const refusals = findings.faults.filter((fault) => !/ elections$/.test(fault));
+      assert.deepEqual(refusals, []);
+    },
+  );
 
-  // The remaining check needs more orders than all others together, so it runs only at full depth.
+  // The next subtest needs more orders than all other tests together, so it runs only at full depth.
   if (!isFullDepth) return;
-  await t.test("the database's write-ahead log stays small during an export that nobody reads", async (t) => {
-    await fill(market, items, 50_000);
-    const words = [entry, "export", "order-1", "--data", market.data];
-    const exporting = spawn(process.execPath, words, { stdio: ["ignore", "pipe", "inherit"] });
-    t.after(() => exporting.kill("SIGKILL"));
-    await new Promise((resolve) => exporting.stdout.once("readable", resolve));
-    await fill(market, items, 150_000);
-    assert.equal(exporting.exitCode, null, "it waits for its reader");
-    const { size } = statSync(`${market.replicaDirectory("order-1")}/orders.sqlite-wal`);
-    assert.ok(size < 50 * 2 ** 20, `${size} bytes`);
-  });
+  await t.test(
+    "SQLite's write-ahead log stays small while an export is stalled because nobody reads its output",
+    async (t) => {
+      await fill(market, items, 50_000);
+      const words = [entry, "export", "order-1", "--data", market.data];
+      const exporting = spawn(process.execPath, words, { stdio: ["ignore", "pipe", "inherit"] });
+      t.after(() => exporting.kill("SIGKILL"));
+      await new Promise((resolve) => exporting.stdout.once("readable", resolve));
+      await fill(market, items, 150_000);
+      assert.equal(exporting.exitCode, null, "it waits for its reader");
+      const { size } = statSync(`${market.replicaDirectory("order-1")}/orders.sqlite-wal`);
+      assert.ok(size < 50 * 2 ** 20, `${size} bytes`);
+    },
+  );
 });

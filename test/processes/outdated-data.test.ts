@@ -1,4 +1,7 @@
-/** `up --archive` on data that lacks sales. test/operators has many more cases, without processes. */
+/**
+ * Tests that `up --archive` refuses a data directory that lacks orders which the archive has. test/operators covers
+ * many more cases without real processes.
+ */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
@@ -33,7 +36,7 @@ function replace(directory: string, by: string): void {
   renameSync(by, directory);
 }
 
-/** Leaves the market stopped with two orders. Its `snapshot` is a copy of the data directory with only the first order. */
+/** Places an order, copies the data directory to the file `snapshot`, places a second order, and stops the market. */
 async function sellAfterSnapshot(market: Market, atSnapshot?: () => void): Promise<void> {
   await buy(market);
   await caughtUp(market);
@@ -46,14 +49,14 @@ async function sellAfterSnapshot(market: Market, atSnapshot?: () => void): Promi
   await market.stop();
 }
 
-test("a market does not start from outdated data", async (t) => {
+test("a market refuses to start from a data directory that lacks orders which its archive has", async (t) => {
   const archive = temporaryDirectory(t);
   const options = { standalone: true, words: ["--archive", archive] };
   const market = await startMarket(t, options);
   await sellAfterSnapshot(market);
 
   await t.test(
-    "an outdated snapshot is refused, and the suggested restore command recovers every order",
+    "an outdated copy of the data directory is refused, and the suggested restore command recovers every order",
     async () => {
       renameSync(market.data, market.file("old"));
       renameSync(market.file("snapshot"), market.data);
@@ -70,7 +73,7 @@ test("a market does not start from outdated data", async (t) => {
   );
 
   await t.test(
-    "the old data directory is refused once the restored market has sold, unless the operator overrides the check",
+    "once a restored market has taken an order, the original data directory is refused unless --ignore-archived is given",
     async () => {
       const successor = market.cluster;
       replace(market.data, market.file("old"));
@@ -83,7 +86,7 @@ test("a market does not start from outdated data", async (t) => {
   );
 });
 
-test("an unreadable archive folder causes a warning in status, doctor and the metrics until it is checked", async (t) => {
+test("an unreadable folder in the archive causes a warning in status, doctor and the metrics until the folder can be checked", async (t) => {
   const archive = temporaryDirectory(t);
   const unreadable = join(archive, "a".repeat(32), "market.json");
   mkdirSync(join(unreadable, ".."));
@@ -97,7 +100,7 @@ test("an unreadable archive folder causes a warning in status, doctor and the me
   await waitForArchiveReport(market, ({ warnings }) => warnings?.length === 0);
 });
 
-test("replicas that will catch up from a peer are not outdated", async (t) => {
+test("the check for outdated data accepts a lagging or empty replica, as long as one peer has all archived orders", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, { catalogs: 0, words: ["--archive", archive] });
   await market.hold("order-1");
@@ -115,7 +118,7 @@ test("replicas that will catch up from a peer are not outdated", async (t) => {
   assert.match(`${await refusalOf(market.data, archive)}`, /\d orders? until/);
 });
 
-test("with an external log, a host with old data is outdated only if the log was rolled back too", {
+test("with the log in PostgreSQL, an old data directory is refused only if the log was rolled back too", {
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("single");

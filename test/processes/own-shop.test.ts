@@ -1,4 +1,4 @@
-/** The programs of docs/own-shop.md and examples/tea-shop, exactly as they are written there, while the leader is killed. */
+/** Runs the example programs of docs/own-shop.md and examples/tea-shop exactly as written, while leaders are killed. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -14,12 +14,12 @@ import { present } from "../../src/lib/assert.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { cleanUp, isFullDepth, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
-/** The time allowed for the attempts themselves, after the longest pause before the first one that can succeed. */
+/** The time allowed for delivering all webhooks, in addition to the longest possible pause between two retries. */
 const deliveriesWithinMs = 30_000;
 
 interface Example {
   readonly text: string;
-  /** What the page says that the program prints. */
+  /** The output that the page shows for this program, if any. */
   readonly prints: string | undefined;
 }
 
@@ -27,13 +27,15 @@ const address = /http:\/\/127\.0\.0\.1:(\d+)/g;
 
 const page = readFileSync(new URL("../../docs/own-shop.md", import.meta.url), "utf8");
 
-/** The words that follow this beginning of a command on the page. */
+/** Finds the `bazaar` command in the guide that starts with `beginning`, and returns its remaining arguments. */
 function wordsAfter(beginning: string): readonly string[] {
   const [, words] = new RegExp(`^npx --no-install bazaar ${beginning} (.*)$`, "m").exec(page) ?? [];
   return present(words, beginning).split(" ");
 }
 
-/** The files that the page tells its reader to save, by name. Each must use the market that the page has started last. */
+/**
+ * Extracts the files that the guide tells its reader to save, by name. Asserts that each uses the right market's port.
+ */
 function readExamples(): ReadonlyMap<string, Example> {
   const examples = new Map<string, Example>();
   let last = "";
@@ -52,7 +54,10 @@ function readExamples(): ReadonlyMap<string, Example> {
   return examples;
 }
 
-/** Makes `import "bazaar"` work below this folder. Node runs no TypeScript in `node_modules`, but imports it from there. */
+/**
+ * Makes `import "bazaar"` load the client's sources below `folder`. A JavaScript file re-exports them, because Node
+ * does not run TypeScript that lies inside `node_modules`.
+ */
 function linkPackage(folder: string): void {
   const linked = join(folder, "node_modules/bazaar");
   mkdirSync(linked, { recursive: true });
@@ -61,7 +66,10 @@ function linkPackage(folder: string): void {
   writeFileSync(join(linked, "index.js"), `export * from ${JSON.stringify(source)};\n`);
 }
 
-/** What may happen to a hold while its buyer pays, as statements of server.mjs, and what the buyer must get then. */
+/**
+ * Events that can happen to a hold during payment: a description, code to insert into server.mjs, and what the buyer
+ * must get.
+ */
 const duringPayment = [
   [
     "another server settles it",
@@ -77,7 +85,10 @@ const duringPayment = [
   ["the hold expires", `while ((await client.holdById(id)).hold.status === "active");`, "the goods"],
 ] as const;
 
-/** What a dishonest page may send to the shop's server, as changes of checkout.mjs, and the answer. */
+/**
+ * Dishonest checkout requests: a description, a text in checkout.mjs and its replacement, and the server's expected
+ * answer.
+ */
 const dishonest = [
   ["the hold of another buyer", 'pay("ada"', 'pay("eve"', "this is not your basket"],
   ["a hold that does not exist", "basket.hold.id", '"0".repeat(32)', "this is not your basket"],
@@ -91,7 +102,7 @@ const dishonest = [
   ],
 ] as const;
 
-test("the programs for a sale do what their page says, and every unit and change is accounted for", async (t) => {
+test("the example programs of docs/own-shop.md work as documented while leaders are killed, and lose no unit or webhook", async (t) => {
   const examples = readExamples();
   const example = (name: string): Example => present(examples.get(name), name);
   const folder = temporaryDirectory(t);
@@ -139,12 +150,12 @@ test("the programs for a sale do what their page says, and every unit and change
   for (const name of ["checkout.mjs", "refund.mjs"]) assert.equal(await run(name), example(name).prints);
 
   const selling = run("sale.mjs");
-  // Observed below. Until then a failure must not end this process.
+  // The promise is awaited below. This handler only prevents an unhandled rejection until then.
   selling.catch(() => {});
   await eventually("the first buyer", async () => (await client.orders({ after: 0 })).orders.length > 0);
   const first = await market.strikeLeader("kill");
   await market.leaderAfter(first);
-  // The pauses between attempts have grown by then.
+  // At full depth, keep the webhook receiver down for a minute, so that the retry backoff grows.
   if (isFullDepth) await sleep(60_000);
   const receiver = await startReceiver({ after: (cleanup) => cleanUp(t, cleanup) }, { port, secret });
   await market.strikeLeader("kill");
@@ -186,7 +197,10 @@ test("the programs for a sale do what their page says, and every unit and change
   const shop = new BazaarClient({ url, token: keys.CHECKOUT_KEY });
   cleanUp(t, () => shop.close());
   let buyers = 0;
-  /** Runs checkout.mjs for a new buyer, with a statement during the payment. Returns what it prints, and the buyer's orders. */
+  /**
+   * Runs checkout.mjs for a new buyer, with the text `from` replaced by `to`, and with the code `meanwhile` running
+   * during the payment. Returns the program's output and the buyer's orders.
+   */
   const checkOut = async (meanwhile: string, from: string, to: string, earlier = "undefined") => {
     const customer = `ada-${++buyers}`;
     const server = example("server.mjs")
@@ -206,59 +220,82 @@ test("the programs for a sale do what their page says, and every unit and change
   assert.equal((await shop.orders({ customer: "ada", reference: "payment-17" })).orders.length, 1);
 
   for (const [what, meanwhile, outcome] of duringPayment) {
-    await t.test(`server.mjs: if ${what} during the payment, the buyer has ${outcome}`, async () => {
-      const expiresIn = what.includes("expires") ? 6 : 600;
-      const { said, orders } = await checkOut(meanwhile, "expiresIn: 600", `expiresIn: ${expiresIn}`);
-      const expected =
-        outcome === "the goods"
-          ? [`order ${orders[0]?.number} for 2430 cents\n`, 1]
-          : ["2430 cents returned\nthe basket is gone\n", 0];
-      assert.deepEqual([said, orders.length], expected);
-    });
+    await t.test(
+      `the example server.mjs gives the buyer ${outcome} if ${what} during the payment`,
+      async () => {
+        const expiresIn = what.includes("expires") ? 6 : 600;
+        const { said, orders } = await checkOut(meanwhile, "expiresIn: 600", `expiresIn: ${expiresIn}`);
+        const expected =
+          outcome === "the goods"
+            ? [`order ${orders[0]?.number} for 2430 cents\n`, 1]
+            : ["2430 cents returned\nthe basket is gone\n", 0];
+        assert.deepEqual([said, orders.length], expected);
+      },
+    );
   }
   const paid = (totalMinor: number): string =>
     `(${JSON.stringify({ reference: "payment-17", totalMinor, version: 1 })})`;
-  await t.test("server.mjs refunds an earlier charge for a basket that has grown since", async () => {
-    assert.deepEqual(await checkOut('console.log("charged")', "basket.hold.totalMinor", "650", paid(650)), {
-      said: "650 cents returned\nthe basket is gone\n",
-      orders: [],
-    });
-  });
-  await t.test("server.mjs settles an earlier charge for a hold that has ended since", async () => {
-    const released = "(await buyer.releaseHold(basket.hold.id)).hold.id";
-    const { said, orders } = await checkOut('console.log("charged")', "basket.hold.id", released, paid(2430));
-    assert.deepEqual([said, orders.length], [`order ${orders[0]?.number} for 2430 cents\n`, 1]);
-  });
-  await t.test("server.mjs refunds a second payment, and keeps the order of the first", async () => {
-    const first = 'await client.settlePayment(id, { reference: "first", totalMinor, version })';
-    const { said, orders } = await checkOut(first, "", "");
-    assert.match(said, /^2430 cents returned/);
-    assert.partialDeepStrictEqual(orders, [{ reference: "first", status: "filled" }]);
-  });
-  for (const [what, from, to, answer] of dishonest) {
-    await t.test(`server.mjs neither charges nor confirms for ${what}`, async () => {
-      assert.deepEqual(await checkOut('console.log("charged")', from, to), {
-        said: `${answer}\n`,
+  await t.test(
+    "the example server.mjs refunds an earlier charge if the basket's total has grown since",
+    async () => {
+      assert.deepEqual(await checkOut('console.log("charged")', "basket.hold.totalMinor", "650", paid(650)), {
+        said: "650 cents returned\nthe basket is gone\n",
         orders: [],
       });
-    });
+    },
+  );
+  await t.test(
+    "the example server.mjs turns an earlier charge into an order, even if the hold was released since",
+    async () => {
+      const released = "(await buyer.releaseHold(basket.hold.id)).hold.id";
+      const { said, orders } = await checkOut(
+        'console.log("charged")',
+        "basket.hold.id",
+        released,
+        paid(2430),
+      );
+      assert.deepEqual([said, orders.length], [`order ${orders[0]?.number} for 2430 cents\n`, 1]);
+    },
+  );
+  await t.test(
+    "the example server.mjs refunds a second payment for one hold, and keeps the first payment's order",
+    async () => {
+      const first = 'await client.settlePayment(id, { reference: "first", totalMinor, version })';
+      const { said, orders } = await checkOut(first, "", "");
+      assert.match(said, /^2430 cents returned/);
+      assert.partialDeepStrictEqual(orders, [{ reference: "first", status: "filled" }]);
+    },
+  );
+  for (const [what, from, to, answer] of dishonest) {
+    await t.test(
+      `the example server.mjs neither charges nor places an order when the browser sends ${what}`,
+      async () => {
+        assert.deepEqual(await checkOut('console.log("charged")', from, to), {
+          said: `${answer}\n`,
+          orders: [],
+        });
+      },
+    );
   }
   // This case comes last, because it sells out an item that the others need.
-  await t.test("server.mjs refunds a payment whose units were sold after its hold had ended", async () => {
-    const stockOf = async (name: string): Promise<readonly [free: number, held: number]> => {
-      const result = await client.item(name);
-      assert.ok(result.kind === "found");
-      return [result.item.quantity, result.item.held ?? 0];
-    };
-    const [sencha] = await stockOf("Sencha");
-    const assam = await stockOf("Assam");
-    // The basket needs two units, and one remains.
-    const sellOut = `await client.releaseHold(id); await client.order({ name: "Sencha", quantity: ${sencha - 1} })`;
-    assert.deepEqual(await checkOut(sellOut, "", ""), {
-      said: "2430 cents returned\nthe basket is gone\n",
-      orders: [],
-    });
-    assert.equal((await stockOf("Sencha"))[0], 1);
-    assert.deepEqual(await stockOf("Assam"), assam, "the refused payment takes no part of the basket");
-  });
+  await t.test(
+    "the example server.mjs refunds a payment if the hold was released and its units were sold to somebody else",
+    async () => {
+      const stockOf = async (name: string): Promise<readonly [free: number, held: number]> => {
+        const result = await client.item(name);
+        assert.ok(result.kind === "found");
+        return [result.item.quantity, result.item.held ?? 0];
+      };
+      const [sencha] = await stockOf("Sencha");
+      const assam = await stockOf("Assam");
+      // The basket needs two units, and one remains.
+      const sellOut = `await client.releaseHold(id); await client.order({ name: "Sencha", quantity: ${sencha - 1} })`;
+      assert.deepEqual(await checkOut(sellOut, "", ""), {
+        said: "2430 cents returned\nthe basket is gone\n",
+        orders: [],
+      });
+      assert.equal((await stockOf("Sencha"))[0], 1);
+      assert.deepEqual(await stockOf("Assam"), assam, "the refused payment takes no part of the basket");
+    },
+  );
 });

@@ -1,7 +1,7 @@
 /**
- * The package as another project gets it: packed, installed into an empty folder outside the checkout, and run with
- * `npx`. There the examples of docs/client.md and client-examples.md are compiled and run in their order at a new market.
- * Dependencies that are not in npm's cache come from its registry.
+ * Tests the npm package as a user gets it: packed, installed into an empty folder outside the checkout, and run with
+ * `npx`. The examples of docs/client.md and client-examples.md are compiled there, and run in order against a new
+ * market. Dependencies that are not in npm's cache are downloaded from the registry.
  */
 
 import assert from "node:assert/strict";
@@ -35,7 +35,7 @@ const esbuild = join(root, "node_modules/.bin/esbuild");
 const terminal = new Terminal("empty");
 after(() => terminal.close());
 before(async () => {
-  // In CI, `npm ci` has just run the same build.
+  // Skip the build in a normal CI run, where `npm ci` has just done it.
   const unbuilt = isCi && !isFullDepth ? "--ignore-scripts" : "";
   for (const folder of [".", "./dist/client"])
     await terminal.run(
@@ -45,14 +45,14 @@ before(async () => {
   symlinkSync(join(root, "node_modules/@types"), join(terminal.directory, "node_modules/@types"));
 });
 
-/** The files of the package that is installed in a folder. */
+/** Lists the files of the `bazaar` package installed in `folder`. */
 function installed(folder: string): readonly string[] {
   const cwd = join(folder, "node_modules/bazaar");
   const found = globSync("**", { cwd, withFileTypes: true }).filter((entry) => entry.isFile());
   return found.map((entry) => relative(cwd, join(entry.parentPath, entry.name))).sort();
 }
 
-test("the package holds documents, licence and notice, and neither tests nor deliberate bugs", () => {
+test("the npm package contains the documentation, LICENSE and NOTICE, but no tests or mutation-testing code", () => {
   const files = installed(terminal.directory);
   for (const name of [
     "LICENSE",
@@ -70,7 +70,7 @@ test("the package holds documents, licence and notice, and neither tests nor del
   );
 });
 
-test("the client installs alone as its guide says, is small, and needs neither Node's types nor its modules", async (t) => {
+test("the bazaar-client package installs without dependencies, is under 1 MB, and works without Node's types and modules", async (t) => {
   const shop = new Terminal("empty");
   t.after(() => shop.close());
   const project = join(shop.directory, "shop");
@@ -97,7 +97,9 @@ test("the client installs alone as its guide says, is small, and needs neither N
   await shop.run(`'${esbuild}' shop/shop.mjs --bundle --platform=browser --format=esm --outfile=page.js`);
 });
 
-/** Each example of the client's guide, and those of its other calls, with what it prints. */
+/**
+ * Writes each TypeScript example of the client's documentation to a file. Returns each file with its documented output.
+ */
 function examples(url: string): readonly { readonly file: string; readonly prints: string }[] {
   const guide = ["docs/client.md", "test/processes/client-examples.md"]
     .map((path) => readFileSync(join(root, path), "utf8"))
@@ -111,7 +113,7 @@ function examples(url: string): readonly { readonly file: string; readonly print
   });
 }
 
-test("npx starts a market, every example of the client's guide does there what it says, and Ctrl-C stops it", async (t) => {
+test("a market started with npx from the installed package runs every example of the client's guide with the documented output", async (t) => {
   const up = await terminal.start("exec npx --no-install bazaar up --port 0 --orders 1 --catalogs 1");
   assert.match(await terminal.run("npx --no-install bazaar status"), /leads in term/);
   const headers = { accept: "text/html" };
@@ -146,7 +148,7 @@ test("npx starts a market, every example of the client's guide does there what i
     /^order_number,.*\r\n0,1,.*,FishCo,3,/,
   );
 
-  // What the examples have ordered is one page to them, and several here.
+  // The examples read their orders as a single page, so also test paging here with a small page size.
   const client = new BazaarClient({ url: up.url });
   t.after(() => client.close());
   const numbers: number[] = [];
@@ -162,7 +164,7 @@ test("npx starts a market, every example of the client's guide does there what i
   assert.deepEqual(terminal.pidsSeen.filter(isAlive), []);
 });
 
-test("the manual's test of a checkout passes, and the client of bazaar/testing has the type of bazaar-client", async () => {
+test("the example test in docs/test-your-shop.md passes, and bazaar/testing's client type is compatible with bazaar-client", async () => {
   const guide = readFileSync(join(root, "docs/test-your-shop.md"), "utf8");
   const [, example = ""] = /^```js\n(.*?)^```/ms.exec(guide) ?? [];
   writeFileSync(join(terminal.directory, "checkout.test.mjs"), example);
@@ -180,8 +182,8 @@ test("the manual's test of a checkout passes, and the client of bazaar/testing h
   await terminal.run(`'${tsc}' --ignoreConfig --strict --target es2022 --module node16 --noEmit typed.?ts`);
 });
 
-// test/toolchains runs the real Jest.
-test("both packages load as CommonJS, share their failures, and sign without the globals that jsdom lacks", async () => {
+// This test only imitates Jest's environment. test/toolchains runs the real Jest.
+test("bazaar and bazaar-client load as CommonJS, recognise each other's ClientFailure, and sign tokens without global crypto", async () => {
   const program = `delete globalThis.crypto;
     delete globalThis.TextEncoder;
     const { ClientFailure, signBuyerToken } = require("bazaar-client");
@@ -196,30 +198,33 @@ test("both packages load as CommonJS, share their failures, and sign without the
   );
 });
 
-// The demo below runs lab/ from the package too, and test/sim replays histories.
-fullTest("a simulated history goes the same way in the package as in a checkout", async () => {
-  const words = "sim --seed 8 --seconds 5";
-  const last = (text: string): string | undefined => text.trimEnd().split("\n").at(-1);
-  const here = last(await terminal.run(`node '${root}/bin/bazaar.mjs' ${words}`));
-  assert.match(here ?? "", /^seed 8: ok .*"hash":/);
-  assert.equal(last(await terminal.run(`npx --no-install bazaar ${words}`)), here);
-});
+// This runs only at full depth: the demo test below also runs lab/ from the package, and test/sim checks determinism.
+fullTest(
+  "`bazaar sim` gives the same result for a seed in the installed package as in a checkout",
+  async () => {
+    const words = "sim --seed 8 --seconds 5";
+    const last = (text: string): string | undefined => text.trimEnd().split("\n").at(-1);
+    const here = last(await terminal.run(`node '${root}/bin/bazaar.mjs' ${words}`));
+    assert.match(here ?? "", /^seed 8: ok .*"hash":/);
+    assert.equal(last(await terminal.run(`npx --no-install bazaar ${words}`)), here);
+  },
+);
 
-test("the demo runs from the package", async () => {
+test("`bazaar demo` runs from the installed package", async () => {
   assert.match(
     await terminal.run("npx --no-install bazaar demo --dialect pygmy", installWithinMs),
     /^PASSED: pygmy/m,
   );
 });
 
-test("the package writes the playground, and replaces no other file", async () => {
+test("`bazaar playground --out` writes the page from the installed package, and refuses to overwrite an unrelated file", async () => {
   const command = "node_modules/.bin/bazaar playground --out";
   const [address = ""] = /file:\S+/.exec(await terminal.run(`${command} 'my site/#1.html'`)) ?? [];
   assert(readFileSync(new URL(address)).includes('id="worker"'));
   assert.match(await terminal.run(`${command} package.json 2>&1 || test $? -eq 2`), /is not replaced/);
 });
 
-test("an older Node hands over to the project's own, or tells what is needed, what there is and what to do", async (t) => {
+test("on a Node version that is too old, `bazaar` switches to the project's own Node, or explains how to install one", async (t) => {
   const older = `Object.defineProperty(process, "versions", { value: { ...process.versions, node: "22.1.0" } });
     process.execPath = "/usr/bin/node";`;
   writeFileSync(join(terminal.directory, "older.mjs"), older);
@@ -235,14 +240,14 @@ test("an older Node hands over to the project's own, or tells what is needed, wh
     /no file no such file/,
   );
   const up = await terminal.start(`exec ${bazaar} up --port 0 --standalone`);
-  // A service manager sends the signal to this process alone.
+  // Send SIGTERM only to the launcher process, as a service manager would. The market must still stop cleanly.
   up.child.kill("SIGTERM");
   assert.deepEqual(await once(up.child, "close"), [0, null]);
   assert.deepEqual(terminal.pidsSeen.filter(isAlive), []);
 });
 
 if (isFullDepth) {
-  test("the build needs no program on the path", async () => {
+  test("scripts/build.ts works with an empty PATH", async () => {
     await terminal.run(
       `PATH=/nowhere '${process.execPath}' '${root}scripts/build.ts' "$PWD/other build"`,
       installWithinMs,
@@ -250,7 +255,7 @@ if (isFullDepth) {
     assert(statSync(join(terminal.directory, "other build/client/package.json")).isFile());
   });
 
-  test("a rehearsal runs from the package", async () => {
+  test("`bazaar rehearse` runs from the installed package", async () => {
     const words =
       "--market books --buyers 20 --hold-seconds 2 --orders 1 --frontends 1 --catalogs 0 --no-kill";
     assert.match(
@@ -259,15 +264,16 @@ if (isFullDepth) {
     );
   });
 
-  // npm installs the project a second time and builds it, which takes long.
-  test("a dependency by git URL is the same package", async (t) => {
+  // This runs only at full depth, because npm installs and builds the whole project a second time.
+  test("installing Bazaar from a git URL gives the same files as installing the packed tarball", async (t) => {
     const repository = join(terminal.directory, "repository");
     for (const name of ["bin", "docs", "lab", "scripts", "src"])
       cpSync(join(root, name), join(repository, name), { recursive: true });
     for (const name of globSync("{*.md,LICENSE,NOTICE,tsconfig*.json}", { cwd: root })) {
       cpSync(join(root, name), join(repository, name));
     }
-    // npm installs all tools of development before it packs. Those that have no part in it would take minutes.
+    // npm installs all devDependencies before it packs a git dependency. Remove those that the build does not need, to
+    // save minutes.
     const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
       readonly devDependencies: Readonly<Record<string, string>>;
     };
@@ -284,7 +290,7 @@ if (isFullDepth) {
     assert.equal(installed(other.directory).join("\n"), installed(terminal.directory).join("\n"));
     assert.match(await other.run("npx --no-install bazaar --version"), /^\d+\.\d+\.\d+\n$/);
 
-    // This folder is missing where npm may not run scripts.
+    // Simulate an installation with `--ignore-scripts`, which leaves the package without `dist`.
     rmSync(join(other.directory, "node_modules/bazaar/dist"), { recursive: true });
     assert.match(
       await other.run("npx --no-install bazaar up 2>&1 || test $? -eq 2"),

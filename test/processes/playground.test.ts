@@ -1,4 +1,7 @@
-/** The playground's page in a real browser: from a file, without a network, and by keyboard. lab/playground tests every story. */
+/**
+ * Tests the playground in a real browser: loaded from a file, offline, and operated by keyboard. The scripted scenarios
+ * ("stories") are each tested in lab/playground.
+ */
 import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,7 +14,7 @@ import { buildPlayground } from "../../scripts/playground/build.ts";
 import { assertAccessible, launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
 
-test("the playground", { skip: withoutChromium }, async (t) => {
+test("the playground works offline from a single HTML file", { skip: withoutChromium }, async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-playground-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const file = join(directory, "playground.html");
@@ -24,7 +27,7 @@ test("the playground", { skip: withoutChromium }, async (t) => {
     reducedMotion: "reduce",
     viewport: { width: 360, height: 740 },
   });
-  // A new run draws its seed.
+  // Fix `Math.random`, because the page uses it to pick the seed of each new simulation.
   await page.addInitScript("Math.random = () => 0.5");
   const wrong: string[] = [];
   watchPage(page, address, wrong);
@@ -38,10 +41,12 @@ test("the playground", { skip: withoutChromium }, async (t) => {
     await untilStopped();
   };
 
-  await t.test("is less than 1 MB gzipped", () => assert(gzipSync(readFileSync(file)).length < 1_000_000));
+  await t.test("the playground's HTML file is smaller than 1 MB when gzipped", () =>
+    assert(gzipSync(readFileSync(file)).length < 1_000_000),
+  );
 
   await t.test(
-    "shows a story's check results and highlights the affected order on a phone-sized screen",
+    "on a phone-sized screen, a playground scenario shows both systems' verdicts and highlights the affected order",
     async () => {
       await playStory(`${address}#story=leader-dies`);
       assert.deepEqual(await texts(".verdict"), ["✗ Violation.", "✓ Survived."]);
@@ -52,27 +57,33 @@ test("the playground", { skip: withoutChromium }, async (t) => {
     },
   );
 
-  await t.test("refuses a damaged link, keeps its text out of the page, and starts a new run", async () => {
-    await page.goto(`${address}#story=<img/src/onerror=alert(1)>`);
-    assert.match((await page.getByRole("alert").textContent()) ?? "", /link/);
-    await page.getByText("Try this").waitFor();
-    assert.equal(await page.locator("img").count(), 0);
-  });
+  await t.test(
+    "the playground reports an invalid shared link without injecting its HTML, and starts a new simulation instead",
+    async () => {
+      await page.goto(`${address}#story=<img/src/onerror=alert(1)>`);
+      assert.match((await page.getByRole("alert").textContent()) ?? "", /link/);
+      await page.getByText("Try this").waitFor();
+      assert.equal(await page.locator("img").count(), 0);
+    },
+  );
 
-  await t.test("advances one message per step, without animation if reduced motion is set", async () => {
-    await page.setViewportSize({ width: 1280, height: 800 });
-    await page.emulateMedia({ colorScheme: "dark" });
-    await press("Stop");
-    await press("Buy");
-    await page.locator(".message").first().waitFor();
-    const [before = ""] = await texts("#clock");
-    await press("Next message");
-    await page.locator("#clock", { hasNotText: before }).waitFor();
-    assert.equal(await page.evaluate("document.getAnimations().length"), 0);
-    await assertAccessible(page, "free play");
-  });
+  await t.test(
+    "the playground can step one message at a time, and does not animate if the user prefers reduced motion",
+    async () => {
+      await page.setViewportSize({ width: 1280, height: 800 });
+      await page.emulateMedia({ colorScheme: "dark" });
+      await press("Stop");
+      await press("Buy");
+      await page.locator(".message").first().waitFor();
+      const [before = ""] = await texts("#clock");
+      await press("Next message");
+      await page.locator("#clock", { hasNotText: before }).waitFor();
+      assert.equal(await page.evaluate("document.getAnimations().length"), 0);
+      await assertAccessible(page, "free play");
+    },
+  );
 
-  await t.test("replays a link in a new page, with the same events", async () => {
+  await t.test("reloading a shared playground link replays exactly the same events", async () => {
     await page.getByLabel("Speed").selectOption("real");
     await press("Kill");
     await press("Run");
@@ -81,7 +92,7 @@ test("the playground", { skip: withoutChromium }, async (t) => {
       .getByText(/, after/)
       .waitFor();
     await press("Stop");
-    // The worker answers in order, so once this action is shown, no frame is under way.
+    // The worker handles actions in order, so once this look-up is shown, no earlier display update is still pending.
     await press("Look up");
     await page.getByLabel("Bazaar: requests").getByText("Look up Lamp:").waitFor();
     await press("Copy link");
@@ -93,24 +104,30 @@ test("the playground", { skip: withoutChromium }, async (t) => {
     assert.deepEqual(await texts(state), original);
   });
 
-  await t.test("computes the same hashes as a replay of the shared link in Node", async (t) => {
-    const link = new URL(page.url()).hash.slice(1);
-    const version = new URLSearchParams(link).get("v") ?? "";
-    const { published, bazaar } = await openPlayground(t, { version }).replay({ link });
-    const [shown = ""] = await texts("#hashes");
-    assert.deepEqual(
-      shown.split(" ").map((hash) => Number.parseInt(hash, 16)),
-      [published.hash, bazaar.hash],
-    );
-  });
+  await t.test(
+    "a shared playground link gives the same state hashes in the browser and in Node",
+    async (t) => {
+      const link = new URL(page.url()).hash.slice(1);
+      const version = new URLSearchParams(link).get("v") ?? "";
+      const { published, bazaar } = await openPlayground(t, { version }).replay({ link });
+      const [shown = ""] = await texts("#hashes");
+      assert.deepEqual(
+        shown.split(" ").map((hash) => Number.parseInt(hash, 16)),
+        [published.hash, bazaar.hash],
+      );
+    },
+  );
 
   if (isFullDepth)
-    await t.test("shows a violation on Bazaar's side with a deliberate bug built in", async () => {
-      const mutated = join(directory, "mutant.html");
-      await buildPlayground(mutated, "sessions-not-looked-up");
-      await playStory(`${pathToFileURL(mutated)}#story=reply-lost`);
-      assert.deepEqual(await texts(".verdict"), ["✗ Violation.", "✗ Violation."]);
-    });
+    await t.test(
+      "the playground reports a violation for Bazaar too if it is built with a deliberate bug",
+      async () => {
+        const mutated = join(directory, "mutant.html");
+        await buildPlayground(mutated, "sessions-not-looked-up");
+        await playStory(`${pathToFileURL(mutated)}#story=reply-lost`);
+        assert.deepEqual(await texts(".verdict"), ["✗ Violation.", "✗ Violation."]);
+      },
+    );
 
   assert.deepEqual(wrong, []);
 });

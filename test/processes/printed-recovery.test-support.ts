@@ -1,4 +1,7 @@
-/** Stopped markets for tests to damage, and an operator who does nothing but type the commands that messages print. */
+/**
+ * Helpers for recovery tests: prepared, stopped markets that a test can damage, and a simulated operator who only runs
+ * the commands that Bazaar's error messages suggest.
+ */
 import assert from "node:assert/strict";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -27,18 +30,21 @@ type Orders = readonly { readonly number: number }[];
 const root = mkdtempSync(join(tmpdir(), "bazaar-printed-"));
 after(() => rmSync(root, { recursive: true, force: true }));
 
-/** Every market is put in the same place, because its files name its archive. */
+/** Every test's market is copied to this same path, because the market's files contain its archive's absolute path. */
 const place = join(root, "shop");
 export const archive = join(place, "archive");
-/** `early` is from before the log was compacted. `recent` lacks only the last order, as the archive does. */
+/**
+ * Two backups of the prepared market. `early` predates log compaction. `recent`, like the archive, lacks only the last
+ * order.
+ */
 export const backups = { early: join(place, "early.backup"), recent: join(place, "recent.backup") };
 
-/** The orders of each market that is saved in `root`. */
+/** The orders of each prepared market, by the directory where the market is cached for later tests. */
 const preparedMarkets = new Map<string, Orders>();
 const readyPattern = /^ready in /m;
 const fish = { body: { name: "FishCo", quantity: 1 } };
 
-/** All orders, newest first. */
+/** Fetches all of a market's orders, newest first. */
 async function ordersOf(url: string): Promise<Orders> {
   let orders: Orders = [];
   for (let before = ""; orders.at(-1)?.number !== 0; before = `&before=${orders.at(-1)?.number}`) {
@@ -88,7 +94,7 @@ export class Operator {
   data = join(place, "data");
   /** The acknowledged orders, newest first. */
   orders: Orders;
-  /** The subcommands that were typed because a message printed them. */
+  /** The subcommands that the operator ran because an error message suggested them. */
   readonly followed: string[] = [];
   readonly #terminal = new Terminal("empty");
   #up: RunningCommand | undefined;
@@ -112,7 +118,7 @@ export class Operator {
     return operator;
   }
 
-  /** The output of the last `up`. */
+  /** The output of the most recent `bazaar up`. */
   get said(): string {
     return `${this.#up?.said.stdout}${this.#up?.said.stderr}`;
   }
@@ -125,7 +131,7 @@ export class Operator {
     return bazaar(...words, "--data", this.data);
   }
 
-  /** Resolves when the market has exited, or has printed `until`. */
+  /** Runs `bazaar up`. Resolves when it has exited, or when its output matches `until`. */
   up(flags: string, until = readyPattern): Promise<void> {
     return this.#start(`bazaar up --data ${this.data} ${flags}`, until);
   }
@@ -143,7 +149,7 @@ export class Operator {
     return this.said;
   }
 
-  /** Types the indented commands of a message, each once. */
+  /** Runs each `bazaar` command that a message suggests on an indented line, skipping duplicates. */
   async follow(message: string): Promise<void> {
     const lines = new Set(message.match(/(?<=^ {4})bazaar .*/gm));
     assert.notEqual(lines.size, 0, message);
@@ -163,7 +169,7 @@ export class Operator {
     return bought;
   }
 
-  /** Waits until `status` prints this, and returns its output. */
+  /** Runs `bazaar status` until its output matches `words`, and returns that output. */
   status(words: RegExp): Promise<string> {
     return eventually(
       `${words} in the status`,
@@ -172,12 +178,12 @@ export class Operator {
     );
   }
 
-  /** Asserts that the market has its orders and takes another, and all of its databases are intact. */
+  /** Asserts that the market has all acknowledged orders, accepts a new one, and passes `check --deep`. */
   async assertWorks(): Promise<void> {
     assert.equal(this.#hasEnded, false, this.said);
     const found = await ordersOf(this.url);
     assert.equal(found.length, this.orders.length);
-    // Showing the difference between two long lists takes gigabytes.
+    // Compare order by order, because a failed `deepEqual` of two long lists needs gigabytes to print the difference.
     for (const [i, order] of found.entries()) assert.deepEqual(order, this.orders[i]);
     const order = { ...fish, key: `after-${this.followed.length}-${Date.now()}` };
     const answer = await eventually("a new order", async () => {

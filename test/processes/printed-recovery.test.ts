@@ -1,7 +1,7 @@
 /**
- * Each kind of damage, with one replica and with three. The commands that the messages print must lead to a working
- * market with every acknowledged order, including one that is in no backup and no archive. Most combinations run only
- * at full depth.
+ * Damages the database or the log in every way, in markets with one and with three replicas. Running the commands that
+ * the error messages suggest must give a working market with every acknowledged order, including one that is in no
+ * backup and no archive. Most combinations run only at full depth.
  */
 import assert from "node:assert/strict";
 import {
@@ -43,7 +43,7 @@ function spoilPage(replica: string, name: string): void {
   writeFileSync(file, readFileSync(file).fill(0x5a, (page - 1) * 4_096, page * 4_096));
 }
 
-/** Overwrites an old page of a running replica. Its start may have read that page, but only a deep check reads it again. */
+/** Corrupts a page of old orders in a running replica's database. Only `check --deep` will read that page again. */
 function spoilOldOrders(replica: string): void {
   const file = storeFile(replica);
   const database = new Database(file, { readonly: true });
@@ -86,8 +86,8 @@ const markets = {
 } as const;
 
 /**
- * Which message prints the recovery commands, and the expected commands. If there are none, the market must recover by
- * itself.
+ * A test case: the damage, the market, the state of its log, the subcommand whose output suggests the recovery, and the
+ * suggested subcommands. Without the last two, the market must recover by itself.
  */
 type Row = readonly [
   keyof typeof damages,
@@ -126,7 +126,7 @@ const rows: readonly Row[] = [
 ];
 
 for (const [damage, market, log, from, commands = ""] of isFullDepth ? rows : rows.slice(0, 2)) {
-  test(`${damage} in ${market} with a ${log} log needs ${commands || "no command"}`, async (t) => {
+  test(`${market} with ${damage} and a ${log} log recovers every order after the operator runs: ${commands || "no command"}`, async (t) => {
     const { copies, flags, victims } = markets[market];
     const operator = await Operator.of(t, { copies, isCompacted: log === "compacted" });
     for (const id of victims) damages[damage](join(operator.data, `order-${id}`));
@@ -151,16 +151,19 @@ const single = { copies: 1, isCompacted: true } as const;
 const standalone = markets["a standalone market"].flags;
 const replicaOf = ({ data }: Operator): string => join(data, "order-1");
 
-fullTest("--auto-restore rebuilds a damaged database in the same start", async (t) => {
-  const operator = await Operator.of(t, single);
-  damages["a bad page"](replicaOf(operator));
-  await operator.up(`${standalone} --auto-restore`);
-  assert.match(operator.said, /orders\.sqlite is damaged.*\nRebuilding the database/);
-  await operator.assertWorks();
-});
+fullTest(
+  "`up --auto-restore` rebuilds a damaged database from the archive, and starts without further commands",
+  async (t) => {
+    const operator = await Operator.of(t, single);
+    damages["a bad page"](replicaOf(operator));
+    await operator.up(`${standalone} --auto-restore`);
+    assert.match(operator.said, /orders\.sqlite is damaged.*\nRebuilding the database/);
+    await operator.assertWorks();
+  },
+);
 
 fullTest(
-  "a running market stops when it finds damage, and `check` and `doctor` print the recovery commands",
+  "a running market stops when it finds a corrupt database page, and `check` and `doctor` print the recovery commands",
   async (t) => {
     const operator = await Operator.of(t, single);
     await operator.up(standalone);
@@ -185,7 +188,7 @@ fullTest("`check --deep` fails if a corrupt database page crashes one of three r
 });
 
 fullTest(
-  "`doctor` blames the damaged database when the archive's full copy fails because of it",
+  "when a damaged database prevents the archive's full copy, `doctor` reports the database rather than the archive",
   async (t) => {
     const operator = await Operator.of(t, single);
     damages["an altered row"](replicaOf(operator));
@@ -200,7 +203,7 @@ fullTest(
 );
 
 fullTest(
-  "without an archive, a damaged index is rebuilt from the rows, and a lost database from a backup",
+  "without an archive, the suggested commands repair a damaged index from the table's rows, and a lost database from a backup",
   async (t) => {
     const operator = await Operator.of(t, single);
     spoilPage(replicaOf(operator), "order_runs");
@@ -216,80 +219,92 @@ fullTest(
   },
 );
 
-fullTest("an emptied directory of the only replica is restored from a backup", async (t) => {
-  const operator = await Operator.of(t, single);
-  rmSync(replicaOf(operator), { recursive: true });
-  await operator.up("--standalone");
-  await operator.follow(await operator.failure());
-  operator.orders = operator.orders.slice(1);
-  await operator.assertWorks();
-});
+fullTest(
+  "if the only replica's directory is deleted, the suggested commands restore the market from a backup",
+  async (t) => {
+    const operator = await Operator.of(t, single);
+    rmSync(replicaOf(operator), { recursive: true });
+    await operator.up("--standalone");
+    await operator.follow(await operator.failure());
+    operator.orders = operator.orders.slice(1);
+    await operator.assertWorks();
+  },
+);
 
-fullTest("a restored market is rebuilt from the file that it was restored from", async (t) => {
-  const operator = await Operator.of(t, single);
-  operator.data = join(temporaryDirectory(t), "data");
-  await operator.run("restore", backups.recent);
-  await operator.up("--standalone");
-  assert.ok(await operator.buy());
-  await operator.stop();
-  damages["a missing database"](replicaOf(operator));
-  for (const source of [archive, backups.early])
-    assert.match((await operator.run("restore", source, "--keep-log")).stderr, /has no copy of the market/);
-  await operator.up("--standalone");
-  await operator.follow(await operator.failure());
-  await operator.assertWorks();
-});
+fullTest(
+  "a restored market that loses its database can rebuild it from the backup it was restored from, but not from an older one",
+  async (t) => {
+    const operator = await Operator.of(t, single);
+    operator.data = join(temporaryDirectory(t), "data");
+    await operator.run("restore", backups.recent);
+    await operator.up("--standalone");
+    assert.ok(await operator.buy());
+    await operator.stop();
+    damages["a missing database"](replicaOf(operator));
+    for (const source of [archive, backups.early])
+      assert.match((await operator.run("restore", source, "--keep-log")).stderr, /has no copy of the market/);
+    await operator.up("--standalone");
+    await operator.follow(await operator.failure());
+    await operator.assertWorks();
+  },
+);
 
-fullTest("a rebuild changes nothing if the log does not continue from its source", async (t) => {
-  const operator = await Operator.of(t, single);
-  const [snapshot, ofFork] = [
-    join(temporaryDirectory(t), "data"),
-    join(temporaryDirectory(t), "fork.backup"),
-  ];
-  const refuses = async (why: RegExp, ...words: string[]): Promise<void> => {
-    const { code, stderr } = await operator.run("restore", ...words, "--keep-log");
-    assert.match(stderr, why);
-    assert.notEqual(code, 0);
-    assert.deepEqual(globSync("{*.set-aside-*,*.tmp}", { cwd: replicaOf(operator) }), []);
-  };
-  await refuses(/the log begins only at entry/, backups.early);
-  await refuses(/begins after entry/, join(replicaOf(operator), "log"));
-  await refuses(/cannot be combined with/, archive, "--until", "2020-01-01");
-  cpSync(operator.data, snapshot, { recursive: true });
-  await operator.up(standalone);
-  await operator.buy();
-  await operator.run("backup", ofFork);
-  await refuses(/is in use/, archive);
-  await operator.stop();
-  operator.data = snapshot;
-  await refuses(/the log ends at entry \d+ already/, ofFork);
-  await operator.up("--standalone");
-  await operator.buy(100);
-  await operator.stop();
-  await refuses(/another history/, ofFork);
-  await refuses(/has entries that the log lacks/, archive);
-  damages["a damaged log"](replicaOf(operator));
-  await refuses(/is lost or damaged, so it cannot be kept/, backups.recent);
-});
+fullTest(
+  "`restore --keep-log` is refused and changes nothing if the existing log does not continue the backup's history",
+  async (t) => {
+    const operator = await Operator.of(t, single);
+    const [snapshot, ofFork] = [
+      join(temporaryDirectory(t), "data"),
+      join(temporaryDirectory(t), "fork.backup"),
+    ];
+    const refuses = async (why: RegExp, ...words: string[]): Promise<void> => {
+      const { code, stderr } = await operator.run("restore", ...words, "--keep-log");
+      assert.match(stderr, why);
+      assert.notEqual(code, 0);
+      assert.deepEqual(globSync("{*.set-aside-*,*.tmp}", { cwd: replicaOf(operator) }), []);
+    };
+    await refuses(/the log begins only at entry/, backups.early);
+    await refuses(/begins after entry/, join(replicaOf(operator), "log"));
+    await refuses(/cannot be combined with/, archive, "--until", "2020-01-01");
+    cpSync(operator.data, snapshot, { recursive: true });
+    await operator.up(standalone);
+    await operator.buy();
+    await operator.run("backup", ofFork);
+    await refuses(/is in use/, archive);
+    await operator.stop();
+    operator.data = snapshot;
+    await refuses(/the log ends at entry \d+ already/, ofFork);
+    await operator.up("--standalone");
+    await operator.buy(100);
+    await operator.stop();
+    await refuses(/another history/, ofFork);
+    await refuses(/has entries that the log lacks/, archive);
+    damages["a damaged log"](replicaOf(operator));
+    await refuses(/is lost or damaged, so it cannot be kept/, backups.recent);
+  },
+);
 
-fullTest("on an external engine, `status` names the command that rebuilds the last database", async (t) => {
-  if (!hasEtcd) return t.skip("etcd is not installed");
-  const url = (await startEtcd(t, 1)).url();
-  const operator = await Operator.of(t, single);
-  operator.data = join(temporaryDirectory(t), "data");
-  await operator.run("restore", backups.recent, "--log", url);
-  await operator.up(`--log ${url}`);
-  assert.ok(await operator.buy());
-  await operator.stop();
-  damages["a bad page"](replicaOf(operator));
-  await operator.up(`--log ${url}`, /^front-ends/m);
-  await operator.status(/--keep-log/);
-  await operator.stop();
-  assert.match((await operator.run("restore", backups.recent, "--keep-log")).stderr, /Give the same --log/);
-  await operator.run("restore", backups.recent, "--keep-log", "--log", url);
-  await operator.up(`--log ${url}`);
-  await operator.assertWorks();
-});
+fullTest(
+  "with the log in etcd, `status` suggests `restore --keep-log` when the only replica's database is damaged",
+  async (t) => {
+    if (!hasEtcd) return t.skip("etcd is not installed");
+    const url = (await startEtcd(t, 1)).url();
+    const operator = await Operator.of(t, single);
+    operator.data = join(temporaryDirectory(t), "data");
+    await operator.run("restore", backups.recent, "--log", url);
+    await operator.up(`--log ${url}`);
+    assert.ok(await operator.buy());
+    await operator.stop();
+    damages["a bad page"](replicaOf(operator));
+    await operator.up(`--log ${url}`, /^front-ends/m);
+    await operator.status(/--keep-log/);
+    await operator.stop();
+    assert.match((await operator.run("restore", backups.recent, "--keep-log")).stderr, /Give the same --log/);
+    await operator.run("restore", backups.recent, "--keep-log", "--log", url);
+    await operator.up(`--log ${url}`);
+    await operator.assertWorks();
+  },
+);
 
 const interruptions: Record<string, (replica: string) => unknown> = {
   "it marked the old database": (replica) => writeFileSync(markFile(replica), "replaced"),
@@ -301,20 +316,23 @@ const interruptions: Record<string, (replica: string) => unknown> = {
 };
 
 for (const [step, leave] of Object.entries(interruptions)) {
-  fullTest(`a rebuild that was interrupted after ${step} is repeated`, async (t) => {
-    const operator = await Operator.of(t, single);
-    const scratch = join(replicaOf(operator), "rebuild.tmp");
-    mkdirSync(scratch);
-    cpSync(storeFile(replicaOf(operator)), storeFile(scratch));
-    leave(replicaOf(operator));
-    await operator.up(`${standalone} --auto-restore`);
-    await operator.assertWorks();
-    assert.equal(existsSync(scratch), false);
-  });
+  fullTest(
+    `\`up --auto-restore\` completes a database rebuild that was interrupted after ${step}`,
+    async (t) => {
+      const operator = await Operator.of(t, single);
+      const scratch = join(replicaOf(operator), "rebuild.tmp");
+      mkdirSync(scratch);
+      cpSync(storeFile(replicaOf(operator)), storeFile(scratch));
+      leave(replicaOf(operator));
+      await operator.up(`${standalone} --auto-restore`);
+      await operator.assertWorks();
+      assert.equal(existsSync(scratch), false);
+    },
+  );
 }
 
 for (const copies of isFullDepth ? ([1, 3] as const) : []) {
-  test(`on a full disk, a backup of ${copies === 1 ? "one copy" : "three copies"} has every order, and a start says what to do`, {
+  test(`when the disk of a market with ${copies === 1 ? "one copy" : "three copies"} is full, \`backup\` still saves every order, and \`up\` explains what to do`, {
     skip: cannotMount,
   }, async (t) => {
     const disk = new ResizableDisk(64);
@@ -327,7 +345,7 @@ for (const copies of isFullDepth ? ([1, 3] as const) : []) {
     await operator.up(flags);
     assert.ok(await operator.buy());
     disk.fill(0);
-    // The log has reserved its space, so it takes orders that the database cannot store.
+    // The log has preallocated space, so it still accepts some orders that the database can no longer store.
     await operator.buy(20);
     const count = new RegExp(`: ${operator.orders.length} orders`);
     assert.match((await operator.run("backup", join(elsewhere, "running.backup"))).stderr, count);

@@ -1,6 +1,6 @@
 /**
- * Short forms of three proofs of `npm run proof`, on one market: faults under load, one idempotency key, and a lost
- * majority.
+ * Short versions of three checks from `npm run proof`, on one market: faults under load, concurrent retries with one
+ * idempotency key, and the loss of a majority.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -16,7 +16,9 @@ import { killLeader, Visitor } from "./visitor.test-support.ts";
 
 const theMarket = shareMarket(scenarioMarket);
 
-/** Delays are only measured by `npm run proof`: here other tests share the processors. */
+/**
+ * Runs a check, and asserts that it found no violation. Latency is not checked here, because other tests share the CPU.
+ */
 async function prove(proof: (market: Market, findings: Findings) => Promise<void>): Promise<void> {
   const findings = new Findings("");
   await proof(theMarket(), findings);
@@ -35,7 +37,7 @@ const paced = {
   directReaders,
 };
 
-/** The short form combines these faults in one run, with one history. */
+/** A scenario that injects each of these faults once, so that a normal run needs only one recorded history. */
 const together: LoadScenario = {
   ...paced,
   ports: "all",
@@ -87,7 +89,7 @@ for (const [name, scenario] of Object.entries(scenarios)) {
 test("`bazaar shop` succeeds in every mode although leaders are killed", async (t) => {
   const market = theMarket();
   const modes = ["session", "mixed", "search", "lookup", "order", "query"];
-  // The shoppers are rate-limited, so that verifying every order at the end does not take longer than the test.
+  // Rate-limit the shoppers, so that they do not place so many orders that the final verification takes too long.
   const visitors = modes.map(
     (mode) => new Visitor(t, market, "--mode", mode, "--rate", isFullDepth ? "40" : "20"),
   );
@@ -98,7 +100,8 @@ test("`bazaar shop` succeeds in every mode although leaders are killed", async (
   }
 });
 
-// At the standard depth, lesson 2 and session.test.ts repeat a key across a failover and a restart.
+// This runs only at full depth, because lesson 2 and session.test.ts also retry an order across a failover and a
+// restart.
 fullTest(
   "retries with one idempotency key across a leader crash and a restart give one order and one answer",
   async () => {
@@ -106,7 +109,7 @@ fullTest(
   },
 );
 
-// At the standard depth, lesson 7 and recovery.test.ts lose the majority too.
+// This runs only at full depth, because lesson 7 and recovery.test.ts also test the loss of a majority.
 fullTest(
   "without a majority, orders are refused or have an unknown outcome, which a retry with the same key resolves",
   async () => {

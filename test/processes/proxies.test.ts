@@ -1,4 +1,7 @@
-/** The configurations in deploy/, in front of a `shop` market. Only addresses, certificates and the idle time are replaced. */
+/**
+ * Tests the nginx and Caddy configurations in deploy/ as reverse proxies for a `shop` market. Only their addresses,
+ * certificates and idle timeout are changed.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -27,7 +30,7 @@ const market = shareMarket({
 
 const idleSeconds = 2;
 
-/** The proxy's configuration in deploy/, changed for this machine. */
+/** Returns the proxy's configuration from deploy/, with the test's ports, certificate and idle timeout. */
 function siteOf(
   name: ProxyName,
   port: number,
@@ -54,7 +57,7 @@ function siteOf(
   return site;
 }
 
-/** Passes connections on to the market, and counts them. */
+/** Starts a TCP relay in front of the market, which counts the connections that the proxy opens. */
 async function countingRelay(t: TestContext): Promise<{ port: number; accepted: number; open: number }> {
   const server = createServer({ noDelay: true }, (socket) => {
     relay.accepted++;
@@ -82,7 +85,9 @@ async function limitAddresses(requestsPerAddress: number): Promise<void> {
 }
 
 for (const name of ["nginx", "caddy"] as const) {
-  test(`a market behind ${name}`, { skip: skipWithoutProxy(name) || skipWithoutOpenssl }, async (t) => {
+  test(`the market works behind ${name} with the configuration in deploy/`, {
+    skip: skipWithoutProxy(name) || skipWithoutOpenssl,
+  }, async (t) => {
     const files = makeCertificate(t, shopName);
     const [port, relay] = [await choosePort(), await countingRelay(t)];
     await startProxy(t, name, port, siteOf(name, port, relay.port, files));
@@ -98,14 +103,17 @@ for (const name of ["nginx", "caddy"] as const) {
     const order = JSON.stringify({ name: "FishCo", quantity: 1 });
     const csv = { "content-type": "text/csv" };
 
-    await t.test("requests share a connection to the market, which the proxy closes first", async () => {
-      for (let i = 0; i < 10; i++) parsed(await asShop("/orders", order));
-      assert.ok(relay.accepted < 5, `${relay.accepted} connections`);
-      await eventually("the proxy to close it", () => relay.open === 0, httpLimits.keepAliveMs / 3);
-    });
+    await t.test(
+      "the proxy reuses its connections to the market, and closes idle ones before the market does",
+      async () => {
+        for (let i = 0; i < 10; i++) parsed(await asShop("/orders", order));
+        assert.ok(relay.accepted < 5, `${relay.accepted} connections`);
+        await eventually("the proxy to close it", () => relay.open === 0, httpLimits.keepAliveMs / 3);
+      },
+    );
 
     await t.test(
-      "under the path prefix, anonymous callers can only read items, and paths and hosts arrive unchanged",
+      "behind the proxy's path prefix, encoded item names and the Host header arrive unchanged, and anonymous callers can only read items",
       async () => {
         const item = `${name} 1/2%?`;
         parsed(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 1 })));
@@ -113,47 +121,56 @@ for (const name of ["nginx", "caddy"] as const) {
           assert.equal(parsed(await asStranger(`${base}/${encodeURIComponent(item)}`)).data.name, item);
         assert.equal((await asStranger("/orders", { body: order })).status, 401);
         assert.equal((await asStranger("/cluster")).status, 401);
-        // An empty body without a Content-Type is accepted only from the market's own origin.
+        // This tests the Host header: the market accepts a POST without a Content-Type only if its Origin matches Host.
         const { number } = parsed(await asShop("/orders", order)).data;
         parsed(await asShop(`/orders/${number}/cancel`, "", { origin }));
       },
     );
 
-    await t.test("a large import arrives, and its export is streamed whole", async () => {
-      const rows = Array.from(
-        { length: isFullDepth ? 5_000 : 2_000 },
-        (_, i) => `${name}-${i},1.50,3,${"x".repeat(1_000)}\n`,
-      );
-      parsed(await asShop("/stocks/import", `name,price,quantity,ignored\n${rows.join("")}`, csv));
-      const { headers, body } = await asShop("/stocks?format=csv");
-      assert.equal(headers["transfer-encoding"], "chunked");
-      assert.equal(body.match(new RegExp(`${name}-\\d+,`, "g"))?.length, rows.length);
-      const largest = await asShop("/stocks/import", "\n".padStart(importLimits.fileBytes, "x"), csv);
-      assert.match(largest.body, /^\{"error"/, "the market itself judges a file of the largest size");
-    });
+    await t.test(
+      "a large CSV import passes through the proxy, and its export is streamed back complete",
+      async () => {
+        const rows = Array.from(
+          { length: isFullDepth ? 5_000 : 2_000 },
+          (_, i) => `${name}-${i},1.50,3,${"x".repeat(1_000)}\n`,
+        );
+        parsed(await asShop("/stocks/import", `name,price,quantity,ignored\n${rows.join("")}`, csv));
+        const { headers, body } = await asShop("/stocks?format=csv");
+        assert.equal(headers["transfer-encoding"], "chunked");
+        assert.equal(body.match(new RegExp(`${name}-\\d+,`, "g"))?.length, rows.length);
+        const largest = await asShop("/stocks/import", "\n".padStart(importLimits.fileBytes, "x"), csv);
+        assert.match(largest.body, /^\{"error"/, "the market itself judges a file of the largest size");
+      },
+    );
 
-    await t.test("a long poll ends at its timeout, or with the next change", async () => {
-      const after = (await asShop("/orders", order)).headers["bazaar-position"];
-      const waiting = asShop(`/changes?after=${after}&wait=30`);
-      assert.deepEqual(parsed(await asShop(`/changes?after=${after}&wait=1`)).data, []);
-      parsed(await asShop("/orders", order));
-      const { data, next } = parsed(await waiting);
-      assert.equal(data[0].kind, "order-placed");
-      if (isFullDepth) assert.deepEqual(parsed(await asShop(`/changes?after=${next}&wait=30`)).data, []);
-    });
+    await t.test(
+      "through the proxy, a long poll of the change feed returns at its timeout or with the next change",
+      async () => {
+        const after = (await asShop("/orders", order)).headers["bazaar-position"];
+        const waiting = asShop(`/changes?after=${after}&wait=30`);
+        assert.deepEqual(parsed(await asShop(`/changes?after=${after}&wait=1`)).data, []);
+        parsed(await asShop("/orders", order));
+        const { data, next } = parsed(await waiting);
+        assert.equal(data[0].kind, "order-placed");
+        if (isFullDepth) assert.deepEqual(parsed(await asShop(`/changes?after=${next}&wait=30`)).data, []);
+      },
+    );
 
-    await t.test("live stock arrives event by event, and its stream closes with the page", async () => {
-      const item = `live-${name}`;
-      parsed(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 2 })));
-      const page = await pageOf(get(`${origin}/bazaar/live?name=${item}`, { ca, servername: shopName }));
-      assert.deepEqual(await page.next(), stockOf(item, 2));
-      parsed(await asShop("/orders", JSON.stringify({ name: item, quantity: 1 })));
-      assert.deepEqual(await page.next(), stockOf(item, 1));
-      page.close();
-      await eventually("the stream to close", async () =>
-        /^bazaar_live_pages\{.*\} 0$/m.test((await asShop("/metrics")).body),
-      );
-    });
+    await t.test(
+      "the proxy forwards live stock events without buffering, and closes the stream when the client disconnects",
+      async () => {
+        const item = `live-${name}`;
+        parsed(await asShop("/stocks", JSON.stringify({ name: item, priceMinor: 5, quantity: 2 })));
+        const page = await pageOf(get(`${origin}/bazaar/live?name=${item}`, { ca, servername: shopName }));
+        assert.deepEqual(await page.next(), stockOf(item, 2));
+        parsed(await asShop("/orders", JSON.stringify({ name: item, quantity: 1 })));
+        assert.deepEqual(await page.next(), stockOf(item, 1));
+        page.close();
+        await eventually("the stream to close", async () =>
+          /^bazaar_live_pages\{.*\} 0$/m.test((await asShop("/metrics")).body),
+        );
+      },
+    );
 
     await t.test(
       "the API reference sends its example requests under the proxy's path prefix",
@@ -166,7 +183,7 @@ for (const name of ["nginx", "caddy"] as const) {
         watchPage(page, origin, wrong);
         for (const base of isFullDepth ? ["", "/api", "/api/-"] : [name === "nginx" ? "/api/-" : ""]) {
           await page.goto(`${origin}/bazaar${base}/openapi.html`);
-          // `getByRole` would compute the name of every form of this long page, at each step.
+          // Use XPath, because `getByRole` is very slow on this long page.
           const form = page.locator('//h3[.="GET /stocks/{name}"]/following::form[1]');
           await form.getByRole("button", { name: "Send" }).click();
           assert.match(
@@ -182,7 +199,7 @@ for (const name of ["nginx", "caddy"] as const) {
     );
 
     await t.test(
-      "a browser with more than six live streams can still send requests",
+      "through the proxy's HTTP/2, a browser with more than six live stock streams can still send requests",
       { skip: withoutChromium },
       async (t) => {
         const { number } = parsed(await asShop("/orders", order)).data;
@@ -193,37 +210,44 @@ for (const name of ["nginx", "caddy"] as const) {
         await page.evaluate(`window.live = new Set();
         for (let i = 0; i < 8; i++) new EventSource("live?name=FishCo").onmessage = () => live.add(i);`);
         await eventually("an event in each stream", async () => (await page.evaluate("live.size")) === 8);
-        // The market compares this request's Origin with Host, which HTTP/2 sends in another form.
+        // The market compares this request's Origin with Host, so the proxy must derive Host from HTTP/2's
+        // `:authority`.
         const cancel = `fetch("orders/${number}/cancel", { method: "POST", headers: { authorization: "Bearer ${token}" } })`;
         assert.equal(await page.evaluate(`${cancel}.then(({ status }) => status)`), 200);
       },
     );
 
-    await t.test("each client has its own rate limit, whatever its X-Forwarded-For says", async (t) => {
-      await limitAddresses(1);
-      t.after(() => limitAddresses(100));
-      const statuses = async (from: (i: number) => string, forged: (i: number) => string) => {
-        const requests = Array.from({ length: 20 }, (_, i) =>
-          asStranger("/stocks/FishCo", { localAddress: from(i), headers: { "x-forwarded-for": forged(i) } }),
+    await t.test(
+      "behind the proxy, rate limits apply per real client address, and a forged X-Forwarded-For has no effect",
+      async (t) => {
+        await limitAddresses(1);
+        t.after(() => limitAddresses(100));
+        const statuses = async (from: (i: number) => string, forged: (i: number) => string) => {
+          const requests = Array.from({ length: 20 }, (_, i) =>
+            asStranger("/stocks/FishCo", {
+              localAddress: from(i),
+              headers: { "x-forwarded-for": forged(i) },
+            }),
+          );
+          return new Set((await Promise.all(requests)).map(({ status }) => status));
+        };
+        await eventually("the limit", async () =>
+          (
+            await statuses(
+              () => "127.0.0.2",
+              (i) => `192.0.2.${i}`,
+            )
+          ).has(429),
         );
-        return new Set((await Promise.all(requests)).map(({ status }) => status));
-      };
-      await eventually("the limit", async () =>
-        (
+        const subnet = name === "nginx" ? 1 : 2;
+        assert.deepEqual(
           await statuses(
+            (i) => `127.0.${subnet}.${i + 1}`,
             () => "127.0.0.2",
-            (i) => `192.0.2.${i}`,
-          )
-        ).has(429),
-      );
-      const subnet = name === "nginx" ? 1 : 2;
-      assert.deepEqual(
-        await statuses(
-          (i) => `127.0.${subnet}.${i + 1}`,
-          () => "127.0.0.2",
-        ),
-        new Set([200]),
-      );
-    });
+          ),
+          new Set([200]),
+        );
+      },
+    );
   });
 }

@@ -1,4 +1,4 @@
-/** Debian's nginx and Caddy for one test, each with a directory of its own. */
+/** Starts Debian's nginx or Caddy for one test, in a temporary directory. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -18,7 +18,10 @@ const nginxTemporaries = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].ma
   (use) => `${use}_temp_path ${use};`,
 );
 
-/** Each proxy's arguments, and the configuration around a site. Caddy gets no admin port, and requests no certificate. */
+/**
+ * Each proxy's arguments, and a function that wraps a site's configuration in the global one. Caddy's admin port and
+ * automatic certificates are disabled.
+ */
 const proxies = {
   nginx: {
     words: ["-p", ".", "-c", "config", "-e", "stderr"],
@@ -31,11 +34,11 @@ const proxies = {
   },
 };
 
-/** Why tests with this proxy are skipped, if they are. */
+/** Returns the reason to skip tests of this proxy, or `false` if it is installed. */
 export const skipWithoutProxy = (name: ProxyName): string | false =>
   findProgram(name) === undefined && `${name} is not installed`;
 
-/** Resolves when the proxy listens on `port` of 127.0.0.1, which `site` must name. */
+/** Starts the proxy with the configuration `site`, which must listen on 127.0.0.1:`port`. Resolves once it does. */
 export async function startProxy(t: TestContext, name: ProxyName, port: number, site: string): Promise<void> {
   const cwd = temporaryDirectory(t);
   const { words, config } = proxies[name];

@@ -1,6 +1,6 @@
 /**
- * Imitates the published systems' own clients: the names that they use, when they disconnect, and which reply fields
- * they check. A session throws where the real client would have failed or complained.
+ * Imitates the client programs of the four published course systems: their item names, their connection handling, and
+ * the reply fields that they check. Each function throws where the real client would have failed.
  */
 import assert from "node:assert/strict";
 import { Agent, type IncomingMessage, request } from "node:http";
@@ -14,8 +14,8 @@ interface ReceivedReply {
 }
 
 /**
- * Imitates a Python client that closes its `http.client` connection after the headers. It gets no body if the reply is
- * keep-alive.
+ * Sends a request like a Python client that closes its `http.client` connection after reading the headers. Such a
+ * client receives the body only if the reply has `Connection: close`.
  */
 async function requestAndCloseEarly(url: string, ask: string, sent?: object): Promise<ReceivedReply> {
   const { hostname, port } = new URL(url);
@@ -39,7 +39,7 @@ async function requestAndCloseEarly(url: string, ask: string, sent?: object): Pr
   };
 }
 
-/** Returns the JSON body of a reply, which must have status 200. */
+/** Sends a request, asserts status 200, and returns the parsed JSON body. */
 async function read(url: string, ask: string, sent?: object): Promise<Record<string, unknown>> {
   const { status, body } = await requestAndCloseEarly(url, ask, sent);
   assert.equal(status, 200, `${ask}: ${body}`);
@@ -86,7 +86,7 @@ async function pygmy(url: string): Promise<void> {
   }
 }
 
-/** This client sends all its requests on one connection. */
+/** Imitates the client of "Asterix and Double Trouble", which sends all its requests on one connection. */
 async function asterix(url: string): Promise<void> {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   let asked = 0;

@@ -1,6 +1,7 @@
 /**
- * A generated history with every kind of change, on a real market. Each change is repeated under its key, and must get its
- * first answer. Then everything that reads the log or the database reads that history.
+ * Sends random write requests of every kind to a real market. Repeating each with its idempotency key must return the
+ * first reply. Then every tool that reads the log or the database (`log show`, the console, export, backup) must handle
+ * that history.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -19,7 +20,10 @@ import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-suppor
 
 type Change = Request & { readonly path: string };
 
-/** The commands in this history. Others need a large market, an upgrade or 500 expired lines. */
+/**
+ * The command kinds that the log must contain. Other kinds would need a large market, an upgrade or 500 expired hold
+ * lines.
+ */
 const expected: readonly Command["kind"][] = [
   "found",
   "open-session",
@@ -52,7 +56,10 @@ const expected: readonly Command["kind"][] = [
 
 const erased = "erased@example.org";
 
-/** One generator for each kind of change. They pick from what earlier answers have shown, so many changes are refused. */
+/**
+ * Creates a random request generator for each kind of write. They reuse ids from earlier replies, so many requests are
+ * refused.
+ */
 function generators(seed: number, receiver: string) {
   const random = seededRandom(seed);
   const pick = <T>(values: readonly T[]): T => values[integerBetween(random, 0, values.length - 1)] as T;
@@ -103,13 +110,14 @@ function generators(seed: number, receiver: string) {
   return { draws, learn };
 }
 
-/** The reply as it must be after the erasure. */
+/** Computes what a stored reply must look like after the customer has been erased. */
 function withoutErased(body: string): unknown {
   return JSON.parse(body, (_, value) => {
     if (!/erased@/i.test(value?.customer ?? "")) return value;
     const { customer: __, reference: ___, ...others } = value;
     if (others.holdReference === undefined) return others;
-    // Without its hold's reference the order has no details, so its reply leaves out the amounts that have their defaults.
+    // An order left with no details at all is rendered in the short form, which omits amounts that have their default
+    // values.
     const { holdReference: ____, grandTotalMinor, refundedMinor, ...plain } = others;
     return refundedMinor === 0 && grandTotalMinor === plain.totalMinor
       ? plain
@@ -127,7 +135,7 @@ async function exportsOf(market: Market): Promise<readonly string[]> {
   return tables.map(({ stdout }) => stdout.replaceAll(/,v1:\w+:/g, ",v1:"));
 }
 
-test(`a history with every kind of change (seed ${testSeed})`, async (t) => {
+test(`retries, log inspection, the console, export and backup all handle a random history of every kind of write (seed ${testSeed})`, async (t) => {
   const receiver = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
   await once(receiver, "listening");
   cleanUp(t, () => receiver.close());
@@ -147,8 +155,8 @@ test(`a history with every kind of change (seed ${testSeed})`, async (t) => {
       sent.push({ change, first });
     }
   }
-  // Order without an idempotency key, so that the front-end acknowledges an answer. This order is returned in part,
-  // then cancelled.
+  // Order without an idempotency key, so that the log gets an `acknowledge` command from the front-end. Then return
+  // part of the order and cancel it.
   const { number } = JSON.parse(
     (await send({ path: "/orders", body: { name: "MenhirCo", quantity: 2 } })).body,
   ).data;
@@ -180,13 +188,16 @@ test(`a history with every kind of change (seed ${testSeed})`, async (t) => {
     assertRepeated(JSON.parse),
   );
 
-  await t.test("after an erasure, replayed replies omit the customer in any spelling", async () => {
-    assert.ok(sent.some(({ first }) => first.body.includes("Erased@")));
-    await succeed(market, "forget-customer", erased);
-    await assertRepeated(withoutErased);
-  });
+  await t.test(
+    "after a customer is erased, repeated requests get replies without that customer, however the name was capitalised",
+    async () => {
+      assert.ok(sent.some(({ first }) => first.body.includes("Erased@")));
+      await succeed(market, "forget-customer", erased);
+      await assertRepeated(withoutErased);
+    },
+  );
 
-  await t.test("log show has the outcome of every command", async () => {
+  await t.test("`log show` prints every kind of command with its outcome", async () => {
     await eventually("every kind of command in the log", async () => {
       const { code, stdout, stderr } = await market.run(
         "log",
@@ -212,24 +223,27 @@ test(`a history with every kind of change (seed ${testSeed})`, async (t) => {
     assert.doesNotMatch(stdout, /undefined|\[object|NaN/);
   });
 
-  await t.test("the console traces orders, and replays the past", async () => {
-    const [, address, token] = await eventually(
-      "the console",
-      () => /^console +(\S+)#(\S+)/m.exec(market.said) ?? undefined,
-    );
-    const ask = async (path: string) => {
-      const { status, body } = await call(`${address}api/${path}`, { token: token ?? "" });
-      assert.equal(status, 200, body);
-      return JSON.parse(body);
-    };
-    const { entry, cancelled } = await ask(`trace/${number}`);
-    assert.ok(cancelled.index > entry.index);
-    const { events, counts } = await ask("recording");
-    assert.ok(events.length > 0 && counts.length === events.length);
-  });
+  await t.test(
+    "the console can trace a cancelled order, and build a recording of the market's history",
+    async () => {
+      const [, address, token] = await eventually(
+        "the console",
+        () => /^console +(\S+)#(\S+)/m.exec(market.said) ?? undefined,
+      );
+      const ask = async (path: string) => {
+        const { status, body } = await call(`${address}api/${path}`, { token: token ?? "" });
+        assert.equal(status, 200, body);
+        return JSON.parse(body);
+      };
+      const { entry, cancelled } = await ask(`trace/${number}`);
+      assert.ok(cancelled.index > entry.index);
+      const { events, counts } = await ask("recording");
+      assert.ok(events.length > 0 && counts.length === events.length);
+    },
+  );
 
   await t.test(
-    "the exports are the same after a backup of the running market or of its files, and a restore",
+    "a market restored from a backup exports the same items, orders and stock movements as the original",
     async () => {
       const before = await exportsOf(market);
       assert.doesNotMatch(before.join(), /erased@/i);

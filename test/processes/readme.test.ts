@@ -1,6 +1,6 @@
 /**
- * The first sections of README.md exactly as written: its commands go through npm, and do what the text around them
- * says. Only `npm ci` is left out. Also what `npm start` refuses.
+ * Runs the commands in the first sections of README.md exactly as written (except `npm ci`), and checks that they do
+ * what the text says. Also tests two errors of `npm start`.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -16,7 +16,7 @@ import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 const install = "npm ci && ";
 const recoveredWithinMs = 60_000;
 
-/** The lines of each `sh` block of the first sections. */
+/** Returns the lines of each `sh` code block between the README's "Quick start" and "Promises" headings. */
 function commandBlocks(): readonly (readonly string[])[] {
   const readme = readFileSync(join(root, "README.md"), "utf8");
   const section = /^## Quick start\n([\s\S]*?)^## Promises/m.exec(readme)?.[1] ?? "";
@@ -47,7 +47,7 @@ test("the README's quick start does what it says", async (t) => {
   const up = await terminal.start(start.slice(install.length));
   const before = await terminal.status();
 
-  // The next block asks for order 0.
+  // This order must get number 0, because the README's next command looks up order 0.
   assert.equal((await terminal.curl(order[0])).data?.order_number, 0);
   await terminal.run(order[1]);
 
@@ -68,7 +68,7 @@ test("the README's quick start does what it says", async (t) => {
     recoveredWithinMs,
   );
 
-  // Without a rate limit, this command takes both processors for ten seconds.
+  // Add a rate limit in a normal run, or else `bazaar shop` would saturate the CPU for ten seconds.
   const pace = byDepth("", " --rate 50", "");
   if (!isQuick)
     assert.match(
@@ -86,7 +86,7 @@ test("the README's quick start does what it says", async (t) => {
 });
 
 longTest(
-  "the error for a port in use suggests a flag that npm passes on, and a flag that npm swallowed is reported",
+  "`npm start` explains how to pass --port, both when the port is taken and when npm has swallowed the flag",
   async (t) => {
     const terminal = new Terminal();
     t.after(() => terminal.close());

@@ -1,7 +1,7 @@
 /**
- * Tests a record label's limited release, from `init` to last month's tax, in a real browser. Only the storefront's
- * requests use the API. The market begins on the 15th of last month. Prices include VAT: 7 % on the book, and 19 % on
- * everything else.
+ * An end-to-end scenario in a real browser: a record label sells a limited release, from `bazaar init` to last month's
+ * tax report. Only the storefront's requests use the API directly. The market's clock starts on the 15th of last month.
+ * Prices include VAT: 7 % on the book, and 19 % on everything else.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -22,7 +22,9 @@ const vat = (rate: number, amountMinor: number, line?: number) => ({
   ...(line === undefined ? { of: "shipping" } : { line }),
 });
 
-test("a record label's limited release", { skip: withoutChromium || cannotSetClock }, async (t) => {
+test("a record label runs a limited release in the back office, from adding items to the monthly tax report", {
+  skip: withoutChromium || cannotSetClock,
+}, async (t) => {
   const terminal = new Terminal("project", "label/data");
   t.after(() => terminal.close());
   const browser = await launchChromium();
@@ -74,99 +76,108 @@ test("a record label's limited release", { skip: withoutChromium || cannotSetClo
   await page.goto(`${market.url}/office`);
   await signIn(keys.owner);
 
-  await t.test("the owner adds goods and keys, and opens a sale", async () => {
-    const stock = { "Units in stock": "8" };
-    const items: readonly Fields[] = [
-      { Name: "LP", Price: "29.90", ...stock, "Most units for one customer": "2" },
-      { Name: "Book", Price: "14.90", ...stock },
-      ...["M", "L"].flatMap((size): Fields[] => [
-        {
-          Name: `Shirt ${size}`,
-          Price: "24.90",
-          ...stock,
-          "Variant of the product": "Shirt",
-          Options: `size: ${size}`,
-        },
-        { Name: `Bundle ${size}`, Price: "59", "Uses other items": `LP\nBook\nShirt ${size}` },
-      ]),
-    ];
-    for (const item of items) {
-      await show("Items");
-      await enter("Add an item", item);
-      await save("Add it");
-    }
-    await show("Keys");
-    for (const scope of ["checkout", "fulfill"] as const) {
-      await enter("Add a key", { Name: scope });
-      await dialog.getByLabel(`${scope}:`).check();
-      await save("Add it");
-      keys[scope] = secretIn(
-        await page.getByRole("region", { name: "New secret" }).filter({ hasText: scope }).ariaSnapshot(),
-      );
-    }
-    await show("Items", "LP");
-    await enter("Open a sale", { "Name of the sale": "drop" });
-    await save("Create the sale");
-  });
-
-  await t.test("buyers pass the queue, and a bundle counts towards the limit", async () => {
-    const post = async (path: string, body: object) =>
-      dataOf(await call(market.url + path, { token: keys.checkout, method: "POST", body }));
-    const buy = async (
-      customer: string,
-      names: readonly string[],
-      taxes: readonly object[],
-    ): Promise<void> => {
-      let ticket: unknown;
-      await eventually("an admission", async () => {
-        const place = await post("/sales/drop/queue", { customer, ticket });
-        ticket = place.ticket;
-        return place.status === "admitted" || undefined;
-      });
-      const { id } = await post("/holds", {
-        customer,
-        ticket,
-        lines: names.map((name) => ({ name, quantity: 1 })),
-      });
-      await post(`/holds/${id}/confirm`, {
-        adjustments: [{ kind: "shipping", amountMinor: 490 }, vat(19, 78), ...taxes],
-        metadata: { address: "Mühlweg 1" },
-      });
-    };
-    await buy("ann", ["LP", "Bundle M"], [vat(19, 477, 0), vat(19, 741, 1), vat(7, 82, 1)]);
-    await buy("ben", ["LP"], [vat(19, 477, 0)]);
-    await show("Orders");
-    await enter("Create order", { Items: "Bundle L", Customer: "ann" });
-    await click("Review");
-    await click("Create order", dialog);
-    await sees('can have 0 more of "LP"');
-    await click("Close");
-  });
-
-  await t.test("a manual order has two tax rates, and taxes nothing twice", async () => {
-    await enter("Create order", {
-      Items: "2 x Book\nShirt M",
-      "Discount amount": "10%",
-      "Tax amount": "19%",
-      "Tax name": "VAT 19%",
-    });
-    await enter("Add another tax", {
-      "Tax 2 amount": "7%",
-      "Tax 2 name": "VAT 7%",
-      "Tax 2 only for": "Book",
-    });
-    for (const box of await dialog.getByLabel("is included").all()) await box.check();
-    await click("Review");
-    await sees("“Book” would be taxed twice");
-    await dialog.getByLabel("Tax only for").fill("Shirt M");
-    await click("Review");
-    await save("Create order");
-    await row("VAT 19%, on Shirt M, included €3.58");
-    await row("VAT 7%, on Book, included €1.75");
-  });
+  await t.test(
+    "the owner adds items, bundles and API keys in the back office, and opens a sale",
+    async () => {
+      const stock = { "Units in stock": "8" };
+      const items: readonly Fields[] = [
+        { Name: "LP", Price: "29.90", ...stock, "Most units for one customer": "2" },
+        { Name: "Book", Price: "14.90", ...stock },
+        ...["M", "L"].flatMap((size): Fields[] => [
+          {
+            Name: `Shirt ${size}`,
+            Price: "24.90",
+            ...stock,
+            "Variant of the product": "Shirt",
+            Options: `size: ${size}`,
+          },
+          { Name: `Bundle ${size}`, Price: "59", "Uses other items": `LP\nBook\nShirt ${size}` },
+        ]),
+      ];
+      for (const item of items) {
+        await show("Items");
+        await enter("Add an item", item);
+        await save("Add it");
+      }
+      await show("Keys");
+      for (const scope of ["checkout", "fulfill"] as const) {
+        await enter("Add a key", { Name: scope });
+        await dialog.getByLabel(`${scope}:`).check();
+        await save("Add it");
+        keys[scope] = secretIn(
+          await page.getByRole("region", { name: "New secret" }).filter({ hasText: scope }).ariaSnapshot(),
+        );
+      }
+      await show("Items", "LP");
+      await enter("Open a sale", { "Name of the sale": "drop" });
+      await save("Create the sale");
+    },
+  );
 
   await t.test(
-    "a packer exports labels, is warned of rows without tracking, and ships two orders",
+    "buyers order through the sale's queue, and an LP inside a bundle counts towards the per-customer limit",
+    async () => {
+      const post = async (path: string, body: object) =>
+        dataOf(await call(market.url + path, { token: keys.checkout, method: "POST", body }));
+      const buy = async (
+        customer: string,
+        names: readonly string[],
+        taxes: readonly object[],
+      ): Promise<void> => {
+        let ticket: unknown;
+        await eventually("an admission", async () => {
+          const place = await post("/sales/drop/queue", { customer, ticket });
+          ticket = place.ticket;
+          return place.status === "admitted" || undefined;
+        });
+        const { id } = await post("/holds", {
+          customer,
+          ticket,
+          lines: names.map((name) => ({ name, quantity: 1 })),
+        });
+        await post(`/holds/${id}/confirm`, {
+          adjustments: [{ kind: "shipping", amountMinor: 490 }, vat(19, 78), ...taxes],
+          metadata: { address: "Mühlweg 1" },
+        });
+      };
+      await buy("ann", ["LP", "Bundle M"], [vat(19, 477, 0), vat(19, 741, 1), vat(7, 82, 1)]);
+      await buy("ben", ["LP"], [vat(19, 477, 0)]);
+      await show("Orders");
+      await enter("Create order", { Items: "Bundle L", Customer: "ann" });
+      await click("Review");
+      await click("Create order", dialog);
+      await sees('can have 0 more of "LP"');
+      await click("Close");
+    },
+  );
+
+  await t.test(
+    "a manual order can have two tax rates, and the form refuses to tax one item twice",
+    async () => {
+      await enter("Create order", {
+        Items: "2 x Book\nShirt M",
+        "Discount amount": "10%",
+        "Tax amount": "19%",
+        "Tax name": "VAT 19%",
+      });
+      await enter("Add another tax", {
+        "Tax 2 amount": "7%",
+        "Tax 2 name": "VAT 7%",
+        "Tax 2 only for": "Book",
+      });
+      for (const box of await dialog.getByLabel("is included").all()) await box.check();
+      await click("Review");
+      await sees("“Book” would be taxed twice");
+      await dialog.getByLabel("Tax only for").fill("Shirt M");
+      await click("Review");
+      await save("Create order");
+      await row("VAT 19%, on Shirt M, included €3.58");
+      await row("VAT 7%, on Book, included €1.75");
+    },
+  );
+
+  await t.test(
+    "a packer exports a file for shipping labels, is warned about rows without tracking numbers, and ships two orders",
     async () => {
       await click("Sign out");
       await signIn(keys.fulfill);
@@ -192,7 +203,7 @@ test("a record label's limited release", { skip: withoutChromium || cannotSetClo
   );
 
   await t.test(
-    "exchanging for another size is free, even with a discount or in a bundle at the customer's limit",
+    "exchanging a shirt for another size costs nothing, even if it was discounted or part of a bundle",
     async () => {
       for (const [order, goods] of Object.entries({ "#2": "Shirt", "#0": "Bundle" })) {
         await show("Orders", order);
@@ -205,56 +216,65 @@ test("a record label's limited release", { skip: withoutChromium || cannotSetClo
     },
   );
 
-  await t.test("a mistyped refund is reversed, and a book is returned", async () => {
-    const refund = async (amount: string): Promise<void> => {
-      await enter("Refund", { "Refund amount": amount });
-      await dialog.getByLabel("Applies to").selectOption({ label: "LP" });
-      await save("Refund");
-    };
-    await show("Orders", "#0");
-    await refund("25");
-    await click("Reverse");
-    await save("Reverse");
-    await row(/€25\.00 reversed/);
-    await refund("2.50");
-    await row("VAT 19%, included €0.40");
-    await show("Orders", "#2");
-    await enter("Return units", { Book: "1" });
-    await save("Return them");
-    await sees("Refund €13.41");
-  });
+  await t.test(
+    "the owner reverses a mistyped refund, records the right amount, and takes back a returned book",
+    async () => {
+      const refund = async (amount: string): Promise<void> => {
+        await enter("Refund", { "Refund amount": amount });
+        await dialog.getByLabel("Applies to").selectOption({ label: "LP" });
+        await save("Refund");
+      };
+      await show("Orders", "#0");
+      await refund("25");
+      await click("Reverse");
+      await save("Reverse");
+      await row(/€25\.00 reversed/);
+      await refund("2.50");
+      await row("VAT 19%, included €0.40");
+      await show("Orders", "#2");
+      await enter("Return units", { Book: "1" });
+      await save("Return them");
+      await sees("Refund €13.41");
+    },
+  );
 
-  await t.test("a correct stocktake leaves five of the original eight records for sale", async () => {
-    await show("Items", "LP");
-    // Two records were shipped, and one of them came back in its bundle.
-    await enter("Count", { "Units counted": "7" });
-    await save("Save");
-    await sees("LP has 5 available units now");
-  });
+  await t.test(
+    "counting seven LPs on the shelf leaves five available, because two are sold but not yet shipped",
+    async () => {
+      await show("Items", "LP");
+      // Seven of the eight LPs are on the shelf: two were shipped, and one came back in an exchanged bundle.
+      await enter("Count", { "Units counted": "7" });
+      await save("Save");
+      await sees("LP has 5 available units now");
+    },
+  );
 
-  await t.test("last month's tax is exact, and this month's cancellation does not change it", async () => {
-    signalGroup(market.child, "SIGINT");
-    await once(market.child, "close");
-    await click("Sign out");
-    await page.goto(`${(await start(0)).url}/office`);
-    await signIn(keys.owner);
-    await show("Orders", "#1");
-    await click("Cancel the order");
-    await save("Cancel the order");
-    await show("Overview");
-    await row("VAT 19%, included €0.00 €5.55 -€5.55");
-    await show("Overview", "Last month");
-    // The net amounts are 12.96 + 5.55 + 3.58 - 0.40, and 0.82 + 1.75 - 0.88. Exchanges refund what they collect.
-    await row("VAT 19%, included €33.08 €11.39 €21.69");
-    await row("VAT 7%, included €3.39 €1.70 €1.69");
-    const [headings = [], ...rows] = (await download("Export taxes"))
-      .trim()
-      .split("\r\n")
-      .map((line) => line.split(","));
-    const netMinor = (label: string): number =>
-      rows
-        .filter((cells) => cells.includes(label))
-        .reduce((sum, cells) => sum + Math.round(100 * Number(cells[headings.indexOf("net")])), 0);
-    assert.deepEqual([netMinor("VAT 19%"), netMinor("VAT 7%")], [2_169, 169]);
-  });
+  await t.test(
+    "last month's tax report is exact to the cent, and is not changed by a cancellation made this month",
+    async () => {
+      signalGroup(market.child, "SIGINT");
+      await once(market.child, "close");
+      await click("Sign out");
+      await page.goto(`${(await start(0)).url}/office`);
+      await signIn(keys.owner);
+      await show("Orders", "#1");
+      await click("Cancel the order");
+      await save("Cancel the order");
+      await show("Overview");
+      await row("VAT 19%, included €0.00 €5.55 -€5.55");
+      await show("Overview", "Last month");
+      // The net tax is 12.96 + 5.55 + 3.58 - 0.40 at 19 %, and 0.82 + 1.75 - 0.88 at 7 %. The exchanges cancel out.
+      await row("VAT 19%, included €33.08 €11.39 €21.69");
+      await row("VAT 7%, included €3.39 €1.70 €1.69");
+      const [headings = [], ...rows] = (await download("Export taxes"))
+        .trim()
+        .split("\r\n")
+        .map((line) => line.split(","));
+      const netMinor = (label: string): number =>
+        rows
+          .filter((cells) => cells.includes(label))
+          .reduce((sum, cells) => sum + Math.round(100 * Number(cells[headings.indexOf("net")])), 0);
+      assert.deepEqual([netMinor("VAT 19%"), netMinor("VAT 7%")], [2_169, 169]);
+    },
+  );
 });

@@ -1,4 +1,4 @@
-/** Steps that tests of recovering replicas share. */
+/** Helpers shared by the tests of replica recovery. */
 import assert from "node:assert/strict";
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { Ledger } from "./ledger.test-support.ts";
 import { isFullDepth, shareMarket, startMarket } from "./market.test-support.ts";
 
-/** Small log files, which are dropped as early as possible. */
+/** Market options that make the log use small segments, and compact them as early as possible. */
 export const shortLog = { logKeep: 0, logSegment: 0.0625 } as const;
 
 export interface RecoveryFixture {
@@ -17,7 +17,7 @@ export interface RecoveryFixture {
   readonly ledger: Ledger;
 }
 
-/** A market of three replicas, and a client. */
+/** Starts a market of three replicas for one test, with a client (`ledger`) that records all orders. */
 export async function openFixture(t: TestContext, options: MarketOptions = {}): Promise<RecoveryFixture> {
   const market = await startMarket(t, { catalogs: 0, ...options });
   return { market, ledger: new Ledger(market) };
@@ -38,15 +38,15 @@ export function emptyDirectory(directory: string): void {
   for (const entry of readdirSync(directory)) rmSync(join(directory, entry), { recursive: true });
 }
 
-/** Wait until `up` has printed this message about a replica. */
+/** Waits until the supervisor's output has a line about the replica `name` that matches `words`. */
 export async function waitForReplicaMessage(market: Market, name: string, words: RegExp): Promise<void> {
   const line = new RegExp(`^${name}: .*(?:${words.source})`, "m");
   await eventually(`${name}: ${words.source}`, () => line.test(market.said), 60_000);
 }
 
 /**
- * Makes the replica with the highest id the leader, so that no leadership transfer disturbs the test. It usually wins
- * an election in which all replicas take part.
+ * Kills leaders until the replica with the highest id leads, which usually wins an election among all replicas.
+ * Otherwise a leadership transfer to it could disturb the test.
  */
 export async function preferredReplicaLeads(market: Market): Promise<void> {
   const preferred = (await market.processes("order")).at(-1)?.name;
@@ -71,7 +71,7 @@ export async function compactLogsPast(market: Market, ledger: Ledger, name: stri
 /** The pause between batches, because a client without pauses would take the processors from the replicas. */
 const batchPauseMs = isFullDepth ? 25 : 150;
 
-/** Place orders, one batch after another, until `during` is over. */
+/** Runs `during`, and keeps placing batches of orders until it has finished. */
 export async function whileOrdersFlow(ledger: Ledger, during: () => Promise<void>): Promise<void> {
   let isOver = false;
   const flow = async (): Promise<void> => {
@@ -87,8 +87,8 @@ export async function whileOrdersFlow(ledger: Ledger, during: () => Promise<void
 }
 
 /**
- * Asserts that every replica is back, all have the same state, recomputed from their rows, every acknowledged order
- * exists, and no process has exited unexpectedly.
+ * Waits until all replicas are healthy. Then asserts that their states are equal (`check --deep`), that every
+ * acknowledged order exists, and that no process has exited unexpectedly.
  */
 export async function assertReplicasAgree(market: Market, ledger: Ledger): Promise<void> {
   await market.untilHealthy();

@@ -1,7 +1,7 @@
 /**
- * One replica's log or database is damaged, lost or fails a sync. The replica detects it, recovers from its own files or
- * from the other replicas, and has the same state as they have. In all of these tests the logs reach back to the first
- * entry; copies.test.ts has those in which they do not.
+ * Tests a replica whose log or database is damaged, is lost, or fails an fsync. The replica must detect this, recover
+ * from its own files or from its peers, and end with the same state as they have. The logs here are not compacted.
+ * copies.test.ts tests recovery with compacted logs.
  */
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
@@ -37,7 +37,7 @@ const scene = shareFixture({ catalogs: 0, logSegment: shortLog.logSegment });
 const follower = async (market: Market): Promise<string> =>
   present((await market.followers())[0], "a follower");
 
-// In the tests below, replicas catch up with fewer orders.
+// This runs only at full depth, because the tests below also make replicas catch up, with fewer orders.
 fullTest(
   "a replica that was down while thousands of orders were placed catches up from the log",
   async (t) => {
@@ -53,7 +53,7 @@ interface TornEnd {
   readonly inflict: (segment: Segment) => void;
 }
 
-/** Damage at the end of a log, as by a power cut. */
+/** Ways in which a power cut can damage the end of a log. */
 const tornEnds: readonly TornEnd[] = [
   {
     name: "a last record that was half written",
@@ -105,9 +105,9 @@ const syncs = [
   { name: "a follower's database", who: follower, files: (path: string) => [`${path}/orders.sqlite-wal`] },
 ] as const;
 
-// After a failed sync nobody knows what the disk holds, and syncing again proves nothing.
+// After a failed fsync the disk's content is unknown, and a second fsync proves nothing. So the replica must restart.
 for (const { name, who, files } of isFullDepth ? syncs : syncs.slice(0, 1)) {
-  test(`a replica whose disk fails a sync of ${name} restarts, and clients that retry lose nothing`, {
+  test(`a failed fsync of ${name} makes that replica restart, and no acknowledged order is lost`, {
     skip: cannotInjectSyncFaults,
   }, async (t) => {
     const { market, ledger } = scene();
@@ -163,12 +163,12 @@ test("check --deep identifies a replica with an altered order, and repair rebuil
 });
 
 for (const damage of isFullDepth ? databaseDamages : databaseDamages.slice(0, 1)) {
-  test(`a replica rebuilds its database from its log after: ${damage.name}`, async () => {
+  test(`a replica rebuilds a broken database by replaying its own log: ${damage.name}`, async () => {
     await surviveDatabaseDamage(damage, scene(), 0);
   });
 }
 
-// At the standard depth, refill-note.test.ts covers restarting a store in this state.
+// This runs only at full depth, because refill-note.test.ts also covers a restart during a rebuild.
 fullTest(
   "a replica that dies while rebuilding its database still reports the rebuild after the restart",
   async () => {
@@ -226,7 +226,7 @@ test("a replica whose state differs from the majority's rebuilds its database au
   await market.start(victim);
   await market.untilHealthy();
   market.expectExit((await market.process(victim)).pid);
-  // The altered row affects the state hash once it is rewritten, and is detected at the next published hash.
+  // The altered row changes the state hash only when an order rewrites it. The next hash comparison then detects it.
   const before = timeline.of(victim, "recovery-started").length;
   const isNoticed = async () => {
     await ledger.place(1_000);
@@ -237,7 +237,7 @@ test("a replica whose state differs from the majority's rebuilds its database au
   await assertReplicasAgree(market, ledger);
 });
 
-/** Invert a bit of the first byte after the middle that is not zero: between records there are zeros. */
+/** Flips one bit in a record near the middle of a log segment. Zero bytes are skipped, because they may be padding. */
 function flipMiddleBit({ path, bytes, end }: Segment): Buffer {
   let at = Math.floor(end / 2);
   while (bytes[at] === 0) at++;
@@ -246,8 +246,8 @@ function flipMiddleBit({ path, bytes, end }: Segment): Buffer {
   return bytes;
 }
 
-// The damaged entry may have been acknowledged, so the log is not truncated. From here on some logs no longer reach
-// back to the first entry, because a replica that recovers from the others copies a state.
+// A damaged entry inside the log may have been acknowledged, so the replica must not just truncate the log there. It
+// copies a peer's snapshot instead, so in the following tests some logs no longer start at the first entry.
 for (const [name, index] of [
   ["in the last segment, before its last record", -1],
   ["in an earlier segment", -2],
@@ -258,7 +258,8 @@ for (const [name, index] of [
     const timeline = await market.watch();
     for (let i = 0; i < 6; i++) await ledger.place(100, { wide: true });
     const victim = await follower(market);
-    // Damage in the last write looks like a torn end. So several separate writes follow, all in the same segment.
+    // Damage in the last write would look like a torn write. So make sure that the last segment has five separate
+    // writes.
     for (let writes = 0, last = ""; writes < 5; ) {
       await ledger.place(1);
       await market.untilHealthy();
@@ -283,7 +284,8 @@ for (const [name, index] of [
   });
 }
 
-// An emptied replica has forgotten its votes, so it counts in no quorum until every other replica has answered it.
+// A replica that lost its log has forgotten its votes, so it must not count in a quorum until every peer has answered
+// it.
 for (const [name, directoryOf] of [
   ["whole directory", (market: Market, victim: string) => market.replicaDirectory(victim)],
   ["log alone", (market: Market, victim: string) => join(market.replicaDirectory(victim), "log")],

@@ -43,13 +43,13 @@ const misspelt: readonly (readonly [words: string, expected: RegExp])[] = [
   ["kill", /kill needs NAME/],
 ];
 
-test("flags that are misspelt, out of range or unknown are refused with the correct usage", async () => {
+test("misspelt flags and subcommands, and values out of range, are refused with a hint at the correct usage", async () => {
   await Promise.all(
     misspelt.map(async ([words, expected]) => assertRefused(await bazaar(...words.split(" ")), expected)),
   );
 });
 
-test("subcommands without a running market exit with 4 and say how to start one", async (t) => {
+test("subcommands that need a running market exit with code 4 if there is none, and say how to start one", async (t) => {
   const directory = temporaryDirectory(t);
   const subcommands = ["status", "down", "check", "watch", "kill order-1", "repair order-1"];
   await Promise.all(
@@ -61,13 +61,13 @@ test("subcommands without a running market exit with 4 and say how to start one"
   );
 });
 
-test("a directory that cannot be created causes an error instead of endless retries", async () => {
+test("a data directory that cannot be created causes an error instead of endless retries", async () => {
   assertRefused(await bazaar("up", "--data", "/proc/none"), "/proc/none cannot be used", "Choose another");
   const env = { ...process.env, XDG_CACHE_HOME: "/proc/none" };
   assert.equal(spawnSync(process.execPath, [entry, "--version"], { env, timeout: 30_000 }).status, 0);
 });
 
-test("a subcommand gives up on a supervisor that does not answer, and names its process", async (t) => {
+test("a subcommand times out if the supervisor does not answer, and prints the supervisor's process id", async (t) => {
   const directory = temporaryDirectory(t);
   const socket = join(directory, "control.sock");
   const silent = createServer((connection) => connection.resume()).listen(socket);
@@ -80,7 +80,7 @@ test("a subcommand gives up on a supervisor that does not answer, and names its 
   });
 });
 
-test("a port in use, or a market that does not match the stored data, is refused before anything is created", async (t) => {
+test("`up` refuses a port that is in use, and flags that contradict the existing data directory", async (t) => {
   const item = { name: "Rose", price: 4.5, quantity: 100 };
   const garden = { name: "garden", resource: "plants", items: [item] };
   const market = await startMarket(t, { ...single, definition: garden });
@@ -111,7 +111,7 @@ test("a port in use, or a market that does not match the stored data, is refused
   assert.equal((await market.status()).market, "garden");
 });
 
-test("a market that cannot serve a dialect is refused, and missing dialect items are reported at startup", async (t) => {
+test("`up --dialect` refuses an incompatible market, and warns if the market lacks the items that the dialect's clients use", async (t) => {
   const fresh = join(temporaryDirectory(t), "data");
   const asked = await bazaar("up", "--data", fresh, "--dialect", "asterix", "--market", "toys");
   assertRefused(asked, 'needs a market that has stocks and takes orders to buy and sell; "toys" has');
@@ -132,7 +132,7 @@ test("a market that cannot serve a dialect is refused, and missing dialect items
   );
 });
 
-test("a broken market file is refused with every problem and its path", async (t) => {
+test("an invalid market file is refused, and the error lists every problem with its JSON path", async (t) => {
   const directory = temporaryDirectory(t);
   const file = join(directory, "market.json");
   const data = join(directory, "data");
@@ -145,7 +145,7 @@ test("a broken market file is refused with every problem and its path", async (t
   assert.equal(existsSync(data), false);
 });
 
-test("a directory with unrelated files or an incomplete market is refused and left unchanged", async (t) => {
+test("`up` refuses a data directory that holds unrelated files or an incomplete market, and leaves it unchanged", async (t) => {
   const cases: readonly (readonly [name: string, content: string | undefined, expected: string[]])[] = [
     ["thesis.txt", "dear", ["thesis\\.txt"]],
     ["order-1", undefined, ["no cluster\\.json"]],
@@ -162,10 +162,10 @@ test("a directory with unrelated files or an incomplete market is refused and le
   }
 });
 
-test("a start that fails leaves nothing behind that mentions a supervisor", async (t) => {
+test("a failed start removes supervisor.json and the control socket's temporary directory", async (t) => {
   const parent = temporaryDirectory(t);
   const temporary = join(parent, "temporary");
-  // The path is so long that the socket is placed elsewhere, and a folder is in the place of the secret's file.
+  // The long path moves the control socket to TMPDIR. A directory named `secret` then makes the start fail.
   const directory = join(parent, "long".repeat(20));
   for (const made of [temporary, join(directory, "secret")]) mkdirSync(made, { recursive: true });
   writeFileSync(join(directory, "creating"), "");
@@ -181,7 +181,7 @@ test("a start that fails leaves nothing behind that mentions a supervisor", asyn
   assert.deepEqual(readdirSync(temporary), []);
 });
 
-test("an interrupted market creation is repeated, but never silently with a different market", async (t) => {
+test("`up` restarts an interrupted market creation, but refuses to if the flags now name a different market", async (t) => {
   const toys = present(builtinMarkets.get("toys"), "a market that is not the default");
   const market = await startMarket(t, {
     ...single,

@@ -1,4 +1,4 @@
-/** The subcommands `sale` and `rehearse`, on one market that has a sale tomorrow. */
+/** Tests `bazaar sale` and `bazaar rehearse`. All tests share one market. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { hash } from "node:crypto";
@@ -34,7 +34,7 @@ async function sale(...words: readonly string[]): Promise<string> {
   return stdout;
 }
 
-test("a sale is created, shown, paused, resumed, ended and listed", async () => {
+test("`bazaar sale` can create, show, pause, resume, end and list a sale", async () => {
   assert.equal(await sale("list"), "no sales\n");
   const created = await sale("create", "laces/2", "--item", "Laces", "--admission-seconds", "30");
   assert.match(
@@ -50,7 +50,7 @@ test("a sale is created, shown, paused, resumed, ended and listed", async () => 
   assert.match(await sale("list"), /^STATUS .* NAME\nended .* laces\/2\n$/);
 });
 
-test("invalid arguments are refused with instructions", async (t) => {
+test("`bazaar sale` and `bazaar rehearse` refuse invalid arguments, and say how to correct them", async (t) => {
   const cases = [
     [["sale", "create", "drop"], 2, /--item NAME or --product NAME/],
     [["sale", "create", "drop", "--item", "Laces", "--opens-at", "9:00"], 2, /offset from UTC/],
@@ -68,7 +68,7 @@ test("invalid arguments are refused with instructions", async (t) => {
   }
 });
 
-test("tomorrow's sale is rehearsed on a copy of the running market, which stays as it is", async () => {
+test("`bazaar rehearse` simulates a scheduled sale on a copy of the running market, and does not change the real one", async () => {
   const { url } = market();
   const realHold = dataOf(await call(`${url}/holds`, { body: { name: "Air 42", quantity: 2 } }));
   dataOf(
@@ -104,13 +104,13 @@ test("tomorrow's sale is rehearsed on a copy of the running market, which stays 
   assert.equal(dataOf(await call(`${url}/holds/${realHold.id}`)).status, "active");
 });
 
-test("restore says that the sale will be paused", async () => {
+test("`restore --check` lists the sale that a restore would pause, and the command that resumes it", async () => {
   const file = market().file("backup");
   await succeed(market(), "backup", file);
   assert.match((await bazaar("restore", file, "--check")).stdout, /^sales +drop; .*`sale resume NAME`$/m);
 });
 
-test("a stopped market is copied without a change to its files, and Ctrl-C removes the copy", async (t) => {
+test("rehearsing a stopped market leaves its files unchanged, and Ctrl-C removes the temporary copy", async (t) => {
   await market().stop();
   const { data } = market();
   const contents = (): readonly string[] =>

@@ -60,7 +60,7 @@ test("lookups, orders and order queries work; an unknown item gives 404, and too
   assert.equal(dataOf(await call(`${url}/stocks/FishCo`)).quantity, 997);
 });
 
-/** Returns all state that a client could have changed. */
+/** Captures the items, the orders and the process ids, so that a test can check that nothing changed or crashed. */
 async function effects(): Promise<unknown> {
   const { url } = theMarket();
   const shown = await Promise.all(
@@ -90,7 +90,7 @@ test("bad requests are refused with a reason, change nothing and crash nothing",
   assert.deepEqual(await effects(), before);
 });
 
-test("npx writes the output of a subcommand and nothing else", async () => {
+test("run through npx, `status --json` and `export` print only their data on standard output", async () => {
   const market = theMarket();
   const order = { name: "FishCo", quantity: 2, customer: "=1+1", reference: "Käse" };
   const placed = dataOf(await call(`${market.url}/orders`, { body: order }));

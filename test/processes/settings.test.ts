@@ -1,4 +1,4 @@
-/** Settings from variables and files, on a real market. */
+/** Tests settings from environment variables and configuration files, on a real market. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -12,13 +12,13 @@ function run(variables: NodeJS.ProcessEnv, ...words: readonly string[]): Promise
   return exitOf(spawn(process.execPath, [entry, ...words], { env: { ...ownEnvironment(), ...variables } }));
 }
 
-test("a market runs with settings and secrets from files, and config shows what it was started with", async (t) => {
+test("a market takes settings and secrets from files, and `bazaar config` shows each value with its source", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-settings-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const [config, secret] = [join(directory, "bazaar.json"), join(directory, "secret")];
   writeFileSync(config, '{ "market": "toys", "orders": 1, "access": "private", "console": "off" }');
   writeFileSync(secret, "sesame\n");
-  // An operator's shell may have this variable. The harness must not pass it on.
+  // Also check that the test harness does not leak the developer's own BAZAAR_* variables into the market.
   process.env.BAZAAR_LOG = "course";
   const market = await Market.start({
     environment: {

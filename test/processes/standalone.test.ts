@@ -1,4 +1,4 @@
-/** `up --standalone`: a market in one process. api.test.ts sends it every request. */
+/** Tests `up --standalone`, which runs a market in a single process. api.test.ts tests the whole API in this mode. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -68,7 +68,7 @@ test("a standalone market keeps its orders through kill -9, grows to three repli
   assert.equal(await sold(), keys.length + 1);
 });
 
-test("a standalone market speaks TLS, serves subcommands, and is restored from its archive", {
+test("a standalone market serves TLS, answers subcommands, and can be restored from its archive", {
   skip,
 }, async (t) => {
   const { cert, key } = makeCertificate(t, shopName);
@@ -91,13 +91,14 @@ test("a standalone market speaks TLS, serves subcommands, and is restored from i
   assert.match((await market.run("export", "orders")).stdout, /Mug/);
   await market.stop();
 
-  // This leaves at most 7 s of the wait before `--auto-restore` begins.
+  // Backdate by 68 s, so that `--auto-restore` waits at most 7 s instead of 75 s to be sure that the market has
+  // stopped.
   backdateArchive(archive, 68_000);
   const restored = await startMarket(t, { definition, words: [...archived, "--auto-restore"] });
   assert.equal(dataOf(await call(`${restored.url}/items/Mug`)).quantity, stock - 1);
 });
 
-test("after two crashes at the same log entry, a standalone market gives advice, and a fixed version continues", async (t) => {
+test("a standalone market that crashes twice on the same log entry explains what to do, and resumes with a fixed version", async (t) => {
   const bug = { NODE_OPTIONS: `--import ${new URL("throwing-order.test-support.ts", import.meta.url)}` };
   const market = await startMarket(t, { definition, words, environment: bug });
   const poison = { body: { ...mug, reference: "poison" }, key: "poison" };

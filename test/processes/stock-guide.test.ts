@@ -1,4 +1,4 @@
-/** The commands of docs/stock.md, typed as they are written there. Only the port is replaced, by a free one. */
+/** Runs the commands in docs/stock.md exactly as written, except that the market listens on a free port. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { root, Terminal } from "./terminal.test-support.ts";
 
 const page = readFileSync(join(root, "docs/stock.md"), "utf8");
 
-/** Each `sh` block, and the output that follows it. */
+/** Each `sh` code block of the guide, with the output that the guide shows for it. */
 const blocks = Array.from(
   page.matchAll(/^```sh\n(.*?)\n```\n(?:\n```text\n(.*?)\n```$)?/gms),
   ([, commands = "", shown]) => ({ commands, shown }),
@@ -21,7 +21,7 @@ function patternOf(shown: string): RegExp {
   return new RegExp(`^${parts.map((part) => part.replace(/[[\]{}.]/g, "\\$&")).join(".*")}$`);
 }
 
-test("the commands of the guide to stock give the replies that it shows", async (t) => {
+test("the commands in docs/stock.md give the replies that the guide shows", async (t) => {
   const [start, abbreviation, ...steps] = blocks;
   assert.equal(steps.length, page.split("```text").length - 1);
   const terminal = new Terminal();

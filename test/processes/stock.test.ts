@@ -1,4 +1,7 @@
-/** Products, uses and locations with real processes: a sale while leaders die, the typed client, market files and backups. */
+/**
+ * Tests products, bundles and stock locations with real processes: selling while leaders are killed, the client
+ * library, market files and backups.
+ */
 import assert from "node:assert/strict";
 import { readFileSync, renameSync } from "node:fs";
 import { type TestContext, test } from "node:test";
@@ -25,7 +28,7 @@ const shoe = (size: string) => ({
   ],
 });
 
-/** One log entry creates 1,000 items. A product and a bundle have items on both sides of that boundary. */
+/** Markets are created 1,000 items per log entry. The filler items make one product and one bundle span two entries. */
 const definition = {
   name: "fair",
   resource: "goods",
@@ -60,17 +63,20 @@ async function itemOf(client: BazaarClient, name: string): Promise<Item> {
   return result.item;
 }
 
-/** The most of each item that can still be bought after these sales. */
+/** Computes how many units of each item can still be bought, given the tickets sold so far. */
 function leftAfter(sold: Readonly<Record<Ticket, number>>): Readonly<Record<string, number>> {
   const seats = tickets.reduce((left, ticket) => left - sold[ticket] * seatsOf[ticket], hallSeats);
   const early = Math.min(seats, earlyTickets - sold.Early);
   return { Hall: seats, Early: early, Regular: seats, Family: Math.floor(seats / seatsOf.Family) };
 }
 
-test("three ticket types sell exactly their shared capacity through two leader crashes, without a stale read", async (t) => {
+test("three ticket types that share one hall sell exactly its capacity, with no stale read, while two leaders are killed", async (t) => {
   const clients = (await market().frontendUrls()).map((url) => connect(t, url));
   const clientOf = (i: number): BazaarClient => present(clients[i % 2], "a front-end");
-  /** Counts acknowledged orders and holds. No unit is returned, so a later read must not show more than the remainder. */
+  /**
+   * Tickets in acknowledged orders and holds. None is ever returned, so a later read that shows more than the rest is
+   * stale.
+   */
   const sold = { Early: 0, Regular: 0, Family: 0 };
   const stale: string[] = [];
   let cached = 0;
@@ -108,9 +114,13 @@ test("three ticket types sell exactly their shared capacity through two leader c
     if (result.kind === "held") assert.equal((await client.confirmHold(result.hold.id)).kind, "placed");
   };
 
-  /** Three buyers try one by one, then all at once. `fault` strikes after the first reply, and a third of the buyers come right after it. */
+  /**
+   * One wave of buyers. First three buy one at a time. Then two thirds buy concurrently, `fault` is injected after the
+   * first reply, and the last third buy right after the fault.
+   */
   const rush = async (fault: () => Promise<unknown>): Promise<void> => {
-    // Under load, each ticket type's own sales refresh its cached reply. A single sale must also refresh the other types.
+    // Begin with single purchases: each must invalidate the cached stock of the other ticket types too. Under load,
+    // those types' own sales would hide a missing invalidation.
     await readEverything();
     for (const buyer of tickets.keys()) {
       await buy(buyer);
@@ -153,7 +163,7 @@ test("three ticket types sell exactly their shared capacity through two leader c
   assert.deepEqual(await market().unexpectedEnds(), []);
 });
 
-test("the typed client reads and changes products, locations, bundles and baskets", async (t) => {
+test("the client library reads and changes products, locations, bundles and holds", async (t) => {
   const client = connect(t, market().url);
   const is = assert.partialDeepStrictEqual;
   const location = { name: "incoming", sells: false };
@@ -228,7 +238,7 @@ test("the typed client reads and changes products, locations, bundles and basket
   assert.deepEqual((await client.holds({ name: "Cap" })).holds, holds.slice(2));
 });
 
-test("a restart and a restore both keep products, purchase counts, bundles, locations and a changed hold", async (t) => {
+test("products, customers' purchase counts, bundles, locations and a changed hold all survive a restart and a restore", async (t) => {
   const first = connect(t, market().url);
   const ada = { quantity: 1, customer: "ada" };
   assert.equal((await first.order({ name: "Air 42", ...ada, from: ["south"] })).kind, "placed");
@@ -274,7 +284,8 @@ test("a restart and a restore both keep products, purchase counts, bundles, loca
     assert.equal(await next.differences("--deep"), "");
   };
   await market().stop();
-  // The restored market reads the same rows, and the next test restarts with a market file.
+  // A normal run skips the plain restart, because the restore below reads the same rows, and the next test restarts a
+  // market.
   if (isFullDepth) {
     await market().up();
     await assertContinues(market());
@@ -289,7 +300,7 @@ test("a restart and a restore both keep products, purchase counts, bundles, loca
   );
 });
 
-test("the manual's market file for stock bootstraps and restarts a market, which passes the shoppers' checks", async (t) => {
+test("the example market file with products and bundles in docs/market-files.md starts, restarts and passes `shop` and `verify`", async (t) => {
   const page = readFileSync(new URL("../../docs/market-files.md", import.meta.url), "utf8");
   const [, text] = /^## Products, uses and locations$.*?^```json\n(.*?)^```/ms.exec(page) ?? [];
   const definition = JSON.parse(present(text, "the example")) as object;

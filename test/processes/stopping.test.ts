@@ -1,7 +1,7 @@
 /**
- * A market run by `npm start` must shut down gracefully however it is signalled: by Ctrl-C at a terminal, by `docker
- * stop` (the first process), by systemd (every process), or by a process manager (npm). npm runs scripts through a
- * shell, and shells handle signals differently.
+ * Tests that a market run by `npm start` shuts down gracefully however it is signalled: by Ctrl-C at a terminal, by
+ * `docker stop` (which signals only the first process), by systemd (every process), or by a process manager (only npm).
+ * The tests use several shells, because npm runs scripts through a shell, and shells handle signals differently.
  */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
@@ -16,7 +16,7 @@ import { readLoggedEvents } from "../../src/processes/supervisor/children/logged
 import { isFullDepth, startMarket } from "./market.test-support.ts";
 import { type RunningCommand, Terminal } from "./terminal.test-support.ts";
 
-/** `docker stop` kills a container after this time. */
+/** A market must stop within this time, after which `docker stop` would kill its container. */
 const stopWithinMs = 10_000;
 const shells = ["/bin/dash", "/bin/bash"].filter((shell) => existsSync(shell));
 
@@ -49,7 +49,10 @@ function descendants({ pid = 0 }: ChildProcess): readonly number[] {
   return found;
 }
 
-/** Asserts that each process exited exactly once, at the supervisor's request. */
+/**
+ * Asserts that the front-end, the catalog and the replica exited in that order, each with code 0 at the supervisor's
+ * request.
+ */
 function endedInOrder({ terminal }: Started): void {
   const ends = readLoggedEvents(join(terminal.data, "logs")).flatMap(({ process, event }) => {
     return event.kind === "process-exited" ? [{ process, ...event }] : [];
@@ -97,7 +100,7 @@ const ways: readonly (readonly [name: string, isTerminal: boolean, tell: (starte
 ];
 
 for (const [i, [name, isTerminal, tell]] of ways.entries()) {
-  // The short form tries every way, each under one shell.
+  // A normal run tests each way of stopping under one shell. A full-depth run tests it under every shell.
   for (const shell of isFullDepth ? shells : shells.slice(i % shells.length).slice(0, 1)) {
     test(`the market stops on ${name}, under ${shell}`, { skip: isTerminal && skip }, async (t) => {
       const start = `exec npm start --script-shell=${shell} -- --port 0 --orders 1 --catalogs 1`;
@@ -125,10 +128,10 @@ test("the market stops when its terminal is closed", { skip }, async (t) => {
   endedInOrder(running);
 });
 
-test("a second Ctrl-C kills the remaining processes, but a duplicate of the first signal does not", async (t) => {
+test("a second Ctrl-C during shutdown kills the remaining processes, but one signal delivered twice at once does not", async (t) => {
   const market = await startMarket(t, { catalogs: 0 });
   for (const name of await market.followers()) await market.hold(name);
-  // The front-end waits a limited time for this request's answer.
+  // Without a majority this order stays pending, which delays the front-end's graceful shutdown.
   const unanswered = assert.rejects(call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } }));
   const isPending = async () => (await metric(market.url, "bazaar_orders_pending")) > 0;
   await eventually("the order to be pending", isPending);
@@ -141,7 +144,7 @@ test("a second Ctrl-C kills the remaining processes, but a duplicate of the firs
   assert.deepEqual(market.pidsSeen.filter(isAlive), []);
 });
 
-test("a market whose data is deleted reports it and exits, instead of confirming orders that would be lost", async (t) => {
+test("a running market whose data directory is deleted exits with an error, instead of acknowledging orders that would be lost", async (t) => {
   const market = await startMarket(t, { orders: 1, catalogs: 0 });
   rmSync(market.data, { recursive: true, maxRetries: 5, retryDelay: 50 });
   assert.equal(await market.exited, 1);

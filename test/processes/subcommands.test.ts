@@ -51,7 +51,7 @@ test("one public port serves two front-ends, each of which has a port of its own
   }
 });
 
-test("metrics and status show every process, and one that is down, as the API describes them", async () => {
+test("/metrics and /cluster report every process, including one that is down, and /cluster matches its OpenAPI schema", async () => {
   const { url } = theMarket();
   for (const metric of ["bazaar_process_up", "process_resident_memory_bytes"]) {
     assert.deepEqual([...(await seriesOf(url, metric, names.length)).keys()], names);
@@ -73,7 +73,7 @@ test("metrics and status show every process, and one that is down, as the API de
   await becomes("order-1", "ready");
 });
 
-test("the reference lists every served metric with its role and its labels", async () => {
+test("the metrics reference documents every metric that the market serves, with the right role and labels", async () => {
   const { body } = await call(`${theMarket().url}/metrics`);
   const series = [...body.matchAll(/^(\w+?)(?:_bucket|_sum|_count)?\{process="[^"]+",role="(\w+)"(.*)\} /gm)];
   assert.equal(series.length, body.match(/^\w/gm)?.length);
@@ -86,7 +86,7 @@ test("the reference lists every served metric with its role and its labels", asy
   }
 });
 
-test("check compares the replicas", async () => {
+test("`bazaar check` reports that all replicas have the same state, with and without --deep", async () => {
   const market = theMarket();
   await market.untilHealthy();
   const plain = await market.run("check");
@@ -97,12 +97,12 @@ test("check compares the replicas", async () => {
   assert.equal(JSON.parse(deep.stdout).deep.sightings.length, 3);
 });
 
-/** Selects the output lines about the item's orders, which later ticks cannot change. */
+/** Selects the lines of `log show` about this test's orders. Other lines, such as ticks, differ between calls. */
 const orderLines = (stdout: string): readonly string[] =>
   stdout.split("\n").filter((line) => line.includes("MossAndMoor"));
 let shownLines: readonly string[] = [];
 
-test("log show prints the outcome of each order, alike for every replica, and for one that is down", async () => {
+test("`log show` prints each order with its outcome, identically for every replica, and also works on a stopped replica", async () => {
   const market = theMarket();
   const order = (quantity: number) =>
     call(`${market.url}/orders`, { body: { name: "MossAndMoor", quantity } });
@@ -119,7 +119,7 @@ test("log show prints the outcome of each order, alike for every replica, and fo
   );
 
   const end = await market.run("log", "show", "leader", "--last", "1");
-  // An entry's numbers are printed on its first line only, and its number of commands varies.
+  // Count the lines that start with an index and a term: an entry has one such line, however many commands it contains.
   const entries = end.stdout.split("\n").filter((line) => /^ *\d+ +\d+ /.test(line.slice(0, 16)));
   assert.equal(entries.length, 1, end.stdout);
 
@@ -132,7 +132,7 @@ test("log show prints the outcome of each order, alike for every replica, and fo
   await market.start("order-2");
 });
 
-test("watch shows an election in the order in which it happened, without colours in a pipe", async (t) => {
+test("`bazaar watch` prints the events of an election in causal order, and uses no colours when piped", async (t) => {
   const market = theMarket();
   await market.untilHealthy();
   const words = ["watch", "--only", "election,processes", "--data", market.data];
@@ -151,13 +151,13 @@ test("watch shows an election in the order in which it happened, without colours
     const places = events.map((pattern) => story?.search(pattern) ?? -1);
     return places.every((place, i) => place > (places[i - 1] ?? -1));
   };
-  // `watch` may miss the first kill, and prints an event out of order if it arrives over 100 ms late.
+  // Try up to three kills: `watch` may miss the first, and prints an event out of order if it arrives over 100 ms late.
   for (let kills = 1; !(await showsElection()); kills++) assert.ok(kills < 3, output.stdout);
   assert.ok(!output.stdout.includes("\u001b["), "no colours");
   assert.doesNotMatch(output.stdout, /connect|committed|lease/, "nothing but what was asked for");
 });
 
-test("a killed process is restarted automatically, but after --stay-down only by `start`", async () => {
+test("a killed process is restarted automatically, but one killed with --stay-down stays down until `bazaar start`", async () => {
   const market = theMarket();
   await market.untilHealthy();
   const before = await market.process("order-1");
@@ -192,7 +192,7 @@ test("a process that receives SIGTERM exits gracefully, and is restarted", async
   assert.deepEqual([exit.code, exit.signal], [0, null]);
 });
 
-test("a paused process is shown as paused until it is resumed, whoever paused it", async () => {
+test("`status` shows a process as paused until it is resumed, whether `bazaar pause` or a plain SIGSTOP paused it", async () => {
   const market = theMarket();
   await succeed(market, "pause", "order-2");
   const paused = await market.process("order-2");
@@ -210,7 +210,7 @@ test("a paused process is shown as paused until it is resumed, whoever paused it
   await becomes("catalog-1", "ready");
 });
 
-test("the targets `followers`, `frontends` and `all` apply a subcommand or a cut to each of their processes", async () => {
+test("the group names `followers`, `frontends` and `all` apply a subcommand to every process in the group", async () => {
   const market = theMarket();
   await market.untilHealthy();
   const leader = /^order-\d/.exec(await succeed(market, "cut", "leader", "followers"))?.[0];
@@ -231,7 +231,7 @@ test("the targets `followers`, `frontends` and `all` apply a subcommand or a cut
   assert.equal((await market.run("resume", "all")).code, 0, "those that are not paused do not matter");
   assert.equal((await market.run("resume", "all")).code, 1, "none is paused");
 
-  // The first lesson in lessons.test.ts kills all processes too.
+  // A normal run skips `kill all` here, because lesson 1 in lessons.test.ts covers it.
   if (!isFullDepth) return;
   const before = new Set((await market.status()).processes.map(({ pid }) => pid));
   await succeed(market, "kill", "all");
@@ -243,9 +243,9 @@ test("the targets `followers`, `frontends` and `all` apply a subcommand or a cut
 
 const manyMs = 1_500;
 
-test("while a front-end is paused, or after it was killed, new connections succeed at once", async () => {
+test("while one of two front-ends is paused or dead, new connections to the public port are served without delay", async () => {
   const market = theMarket();
-  /** Each request uses a new connection. */
+  /** Sends `count` requests, each on a new connection, and asserts that each is answered quickly. */
   const connect = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) {
       const { status, tookMs } = await call(`${market.url}/livez`);
@@ -281,7 +281,7 @@ const refusals: readonly (readonly [code: number, said: RegExp, ...words: string
   [0, /no link was cut or slowed/, "heal"],
 ];
 
-test("a subcommand that cannot be carried out is refused with the reason", async () => {
+test("`pause`, `repair`, `cut`, `slow` and `watch` refuse invalid targets and arguments, and say why", async () => {
   await Promise.all(
     refusals.map(async ([code, said, subcommand = "", ...words]) => {
       const ran = await theMarket().run(subcommand, ...words);
@@ -290,7 +290,7 @@ test("a subcommand that cannot be carried out is refused with the reason", async
   );
 });
 
-test("nothing outlives a SIGKILL of the supervisor, and up works at once afterwards", async () => {
+test("all processes exit when the supervisor is killed with SIGKILL, and `up` works again immediately", async () => {
   const market = theMarket();
   await succeed(market, "pause", "order-2");
   const pids = (await market.status()).processes.map(({ pid }) => pid ?? 0);
@@ -309,7 +309,7 @@ test("Ctrl-C gracefully stops all processes, including paused ones and `watch`, 
   await eventually("the watcher to start", () => watched.stderr.includes("waiting for events"));
   // The watcher is known to be connected once it has received an event.
   await eventually("an event", async () => {
-    // A process that keeps dying before it is ready is not started again.
+    // Kill the catalog only when it is ready: the supervisor gives up on a process that keeps dying during startup.
     if ((await market.process("catalog-1")).life === "ready") await market.kill("catalog-1");
     return watched.stdout.includes('"kind":"process-exited"');
   });

@@ -1,7 +1,7 @@
 /**
- * A user's terminal: commands from the documents are typed exactly as written, through npm. The folder contains the
- * project's `package.json` and links to what its scripts name, so that `data/` is a directory of its own; or it is
- * empty.
+ * Simulates a user's terminal, so that tests can run the documentation's commands exactly as written. Each terminal
+ * works in a temporary folder, and so gets its own `data/`. The folder is either empty, or has a copy of `package.json`
+ * and links to the directories that the npm scripts need.
  */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
@@ -42,7 +42,10 @@ export class Terminal {
     process.kill(process.pid, signal);
   };
 
-  /** `data`: the name of the market's data directory. */
+  /**
+   * `folder` says whether npm scripts work in the terminal's folder. `data` is the relative path of the market's data
+   * directory.
+   */
   constructor(folder: "project" | "empty" = "project", data = "data") {
     this.data = join(this.directory, data);
     if (folder === "project") {
@@ -50,12 +53,13 @@ export class Terminal {
       for (const name of ["bin", "scripts", "node_modules"])
         symlinkSync(join(root, name), join(this.directory, name));
     }
-    // A test file that takes too long receives a signal, and its hooks do not run then.
+    // Clean up on a signal too: the test runner ends a test file that times out with one, and `after` hooks do not run
+    // then.
     process.once("SIGTERM", this.#abandon);
     process.once("SIGINT", this.#abandon);
   }
 
-  /** Start a command as a process group of its own. */
+  /** Starts a shell command in its own process group, without waiting for it. */
   type(line: string): RunningCommand {
     // The variables that npm sets for this test must not leak into the commands started here.
     const env = Object.entries(process.env).filter(([name]) => !/^(npm_|BAZAAR_|INIT_CWD$)/i.test(name));
@@ -70,7 +74,7 @@ export class Terminal {
     return { child, said: outputOf(child) };
   }
 
-  /** Type a command that starts a market. Resolves when that is ready, with its address. */
+  /** Runs a command that starts a market. Resolves, with the market's URL, once it has printed `ready`. */
   async start(line: string): Promise<RunningCommand & { readonly url: string }> {
     const typed = this.type(line);
     const url = await eventually(
@@ -85,7 +89,7 @@ export class Terminal {
     return { ...typed, url };
   }
 
-  /** Type a command that must succeed. Resolves to its output. */
+  /** Runs a command, asserts that it exits with code 0, and returns its standard output. */
   async run(line: string | undefined, withinMs = commandWithinMs): Promise<string> {
     const { child, said } = this.type(present(line, "a command in the document"));
     const timer = setTimeout(() => signalGroup(child, "SIGKILL"), withinMs);
@@ -95,7 +99,7 @@ export class Terminal {
     return said.stdout;
   }
 
-  /** The JSON that a `curl` prints. */
+  /** Runs a `curl` command line, and parses its output as JSON. */
   async curl(line: string | undefined): Promise<Reply> {
     return JSON.parse(await this.run(line)) as Reply;
   }

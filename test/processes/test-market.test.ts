@@ -1,4 +1,4 @@
-/** `startMarket` of `bazaar/testing`. package.test.ts runs the manual's example from the installed package. */
+/** Tests `startMarket` from `bazaar/testing`. package.test.ts runs the manual's example from the installed package. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -13,14 +13,14 @@ import { startMarket } from "../../src/test-market/index.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "shop-"));
 process.env.TMPDIR = directory;
-// A standalone market would refuse this setting.
+// `startMarket` must ignore the caller's BAZAAR_* variables. This one would make its standalone market fail to start.
 process.env.BAZAAR_ORDERS = "3";
 after(() => rmSync(directory, { recursive: true }));
 
 const hourMs = 3_600_000;
 const mug = { name: "Mug", priceMinor: 1200, quantity: 2_000 };
 
-test("advanceTime expires all due holds and reaches items' sale dates, and buyers' tokens stay valid", async (t) => {
+test("a test market's advanceTime expires holds and opens items' sale dates, but does not expire buyers' tokens", async (t) => {
   const availableFrom = new Date(Date.now() + 24 * hourMs).toISOString();
   const cups = Array.from({ length: 50 }, (_, i) => ({ ...mug, name: `Cup ${i}` }));
   await using market = await startMarket({
@@ -54,12 +54,12 @@ test("advanceTime expires all due holds and reaches items' sale dates, and buyer
   assert.deepEqual(readdirSync(directory), []);
 });
 
-test("a market that cannot start says why, and leaves no files", async () => {
+test("startMarket rejects with the reason if the market cannot start, and leaves no files", async () => {
   await assert.rejects(startMarket({ items: [{ ...mug, quantity: -1 }] }), /exited with 2.*quantity/s);
   assert.deepEqual(readdirSync(directory), []);
 });
 
-test("a market needs no options, and stop reports that it has crashed", async (t) => {
+test("startMarket works without options, and stop() rejects if the market has crashed", async (t) => {
   const market = await startMarket();
   t.after(() => market.stop().catch(() => undefined));
   await market.client.addItem(mug);
@@ -70,7 +70,7 @@ test("a market needs no options, and stop reports that it has crashed", async (t
   assert.deepEqual(readdirSync(directory), []);
 });
 
-test("a market stops and deletes its data when its test is killed", async () => {
+test("a test market stops and deletes its data when the process that started it is killed", async () => {
   const program = `import { startMarket } from "${import.meta.resolve("../../src/test-market/index.ts")}";
     await startMarket({ items: [${JSON.stringify(mug)}] });
     process.kill(process.pid, "SIGKILL");`;

@@ -1,4 +1,7 @@
-/** A bug that crashes every replica at one entry of the log. Each recovery procedure keeps all acknowledged orders. */
+/**
+ * Tests a bug that crashes every replica at the same log entry. Each recovery procedure must keep all acknowledged
+ * orders.
+ */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -12,12 +15,13 @@ const bug = { NODE_OPTIONS: `--import ${new URL("throwing-order.test-support.ts"
 const fish = { name: "FishCo", quantity: 1 };
 const poison = { body: { ...fish, reference: "poison" }, key: "poison" };
 
-test("up, status and doctor report repeated crashes at one log entry, and every recovery procedure works", async (t) => {
+test("when a bug crashes the replicas at one log entry, `status` and `doctor` explain it, and each suggested recovery keeps all orders", async (t) => {
   const terminal = new Terminal("empty");
   cleanUp(t, () => terminal.close());
   const typed = (line: string): string => `bazaar() { exec '${process.execPath}' '${entry}' "$@"; }; ${line}`;
   const archive = `${terminal.directory}/archive`;
-  // Each replica starts several times before it counts as failed.
+  // A normal run uses one replica to save time, because each replica is restarted several times before it counts as
+  // failed.
   const orders = isFullDepth ? 3 : 1;
   const options = { orders, catalogs: 0, words: ["--archive", archive] };
   const market = await startMarket(t, { ...options, environment: bug });
@@ -26,7 +30,7 @@ test("up, status and doctor report repeated crashes at one log entry, and every 
     async () => (await market.processes("order")).some((row) => row.archive?.fullCopyAtMs) || undefined,
     60_000,
   );
-  // Neither the databases nor the archive have the last of these orders when the replicas crash.
+  // When the replicas crash, the last of these orders is only in the log, and not yet in a database or the archive.
   for (let i = 0; i < 5; i++) dataOf(await call(`${market.url}/orders`, { body: fish }));
   const unanswered = call(`${market.url}/orders`, poison).catch(() => undefined);
   const { name, failedEntry } = await eventually(
@@ -55,7 +59,8 @@ test("up, status and doctor report repeated crashes at one log entry, and every 
   const steps = Array.from(doctor.stdout.matchAll(/^ +(bazaar .*)$/gm), ([, line = ""]) => typed(line));
   for (const step of steps.slice(0, 3)) await terminal.run(step);
   assert.notEqual((await unanswered)?.status, 200);
-  // The old directory is started again below, which is refused if the archive has sales of its successor.
+  // Run the restored market without the archive. Otherwise its sales would block the restart of the old directory
+  // below.
   const up = steps[3]?.replace(` --archive ${archive}`, "");
   assert.notEqual(up, steps[3]);
   const { said } = terminal.type(`${up} --port 0 --catalogs 0 --console off`);
@@ -75,7 +80,8 @@ test("up, status and doctor report repeated crashes at one log entry, and every 
   const repeated = await call(`${market.url}/orders`, poison);
   assert.deepEqual([dataOf(repeated).number, repeated.headers.get("idempotent-replayed")], [5, "true"]);
 
-  // Now the archive has the entry, and the version with the bug must not skip it silently.
+  // The archive now contains the fatal entry. A restore with the buggy version must fail instead of silently skipping
+  // it.
   await market.stop();
   const restore = `export NODE_OPTIONS='${bug.NODE_OPTIONS}'; ${typed(`bazaar restore ${archive} --data earlier`)}`;
   const refusal = await terminal.run(`(${restore}) 2>&1; test $? = 3`);

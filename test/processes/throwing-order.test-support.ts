@@ -4,7 +4,9 @@
  */
 import { registerHooks } from "node:module";
 
-/** This pattern matches in both the sources and the bundles. */
+/**
+ * The place in the order code where the bug is inserted. The pattern matches both the sources and the built bundles.
+ */
 const injectionPoint = /if \(side === "buy"\)\s+countLines\(/;
 const bug = 'if (arguments[1].reference === "poison") throw new TypeError("a planted bug"); $&';
 

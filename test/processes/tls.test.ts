@@ -1,4 +1,4 @@
-/** Markets that speak TLS, with a self-signed certificate for another name than the one they listen on. */
+/** Tests markets that serve TLS, using a self-signed certificate whose host name differs from the listening address. */
 
 import assert from "node:assert/strict";
 import { copyFileSync, existsSync, readFileSync } from "node:fs";
@@ -11,7 +11,7 @@ import { makeCertificate, skipWithoutOpenssl as skip } from "../../src/lib/certi
 import { callSecurely, shopName } from "./https.test-support.ts";
 import { isFullDepth, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
-// In standalone.test.ts a single front-end speaks TLS.
+// A normal run tests only two front-ends, because standalone.test.ts covers TLS with one.
 for (const frontends of isFullDepth ? [1, 2] : [2]) {
   test(`a market with ${frontends} front-end(s) serves TLS, and reloads changed certificate files`, {
     skip,
@@ -41,7 +41,7 @@ for (const frontends of isFullDepth ? [1, 2] : [2]) {
       const { body } = await callSecurely(`${url}/metrics`, { ca: first });
       return /^bazaar_certificate_left_seconds\S* (\d+)/m.exec(body)?.[1];
     });
-    // OpenSSL makes a certificate for 30 days.
+    // The test's certificate is valid for 30 days, which is OpenSSL's default.
     assert.equal(Math.round(Number(secondsLeft) / 86_400), 30);
 
     copyFileSync(renewed.cert, files.cert);

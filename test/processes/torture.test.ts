@@ -1,4 +1,7 @@
-/** `bazaar torture` with every fault that this machine can do. At full depth the seed is new each time, and a failure names it. */
+/**
+ * Runs `bazaar torture` with every fault that this machine can inject. A full-depth run uses a random seed, and prints
+ * it on failure.
+ */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { test } from "node:test";
@@ -7,11 +10,11 @@ import { allFaultKinds } from "../../lab/torture/fault-kinds.ts";
 import type { TortureReport } from "../../lab/torture/report.ts";
 import { isFullDepth } from "./market.test-support.ts";
 
-/** A busy machine may complete only one round. With this seed, the first round has three faults. */
+/** A busy machine may complete only one round of faults. With seed 3, that first round already has three. */
 const short = ["--seed", "3", "--seconds", "15", "--clients", "8", "--rate", "60"];
 const words = isFullDepth ? ["--seconds", "60"] : short;
 
-test("no kind of fault violates a guarantee, and faults that this machine cannot inject are listed", async (t) => {
+test("`bazaar torture` finds no violated guarantee under any kind of fault, and lists the faults that it could not inject", async (t) => {
   const child = spawn(process.execPath, [entry, "torture", ...words, "--faults", "all", "--json"]);
   const ended = exitOf(child);
   t.after(async () => {
@@ -32,7 +35,7 @@ test("no kind of fault violates a guarantee, and faults that this machine cannot
   t.diagnostic(`seed ${seed}: ${struck} faults, ${operations.judged} operations judged`);
 });
 
-test("an unknown fault name is refused, and the error says how to list the valid names", async () => {
+test("`bazaar torture` refuses an unknown fault name, and its help lists all valid names", async () => {
   const { code, stderr } = await bazaar("torture", "--faults", "kill,flood");
   assert.equal(code, 2);
   assert.match(stderr, /There is no fault flood/);

@@ -1,4 +1,4 @@
-/** `bazaar shop` as a user runs it, until Ctrl-C. */
+/** Runs `bazaar shop` as a child process that keeps shopping until the test stops it with Ctrl-C. */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import type { TestContext } from "node:test";
@@ -21,12 +21,15 @@ export class Visitor {
     t.after(() => this.#child.kill("SIGKILL"));
   }
 
-  /** Waits until `shop` has started and handles Ctrl-C. */
+  /** Waits until `bazaar shop` has started shopping, by which time its Ctrl-C handler is installed. */
   async untilShopping(): Promise<void> {
     await eventually("`shop` to begin", () => this.#output.stderr.includes("shopping at"), 60_000);
   }
 
-  /** Sends Ctrl-C twice, as npm does. `shop` then stops ordering and verifies its orders, which must succeed. */
+  /**
+   * Stops `bazaar shop` with two SIGINTs, as Ctrl-C under npm does. Asserts that it verified its orders, and returns
+   * its report.
+   */
   async leave(): Promise<ShopReport> {
     await this.untilShopping();
     this.#child.kill("SIGINT");
@@ -41,7 +44,7 @@ export class Visitor {
   }
 }
 
-/** Kill the leader, and wait until another one has accepted more than this many orders. */
+/** Kills the leader, and waits until a new leader has accepted more than `more` further orders. */
 export async function killLeader(market: Market, more: number): Promise<void> {
   await market.untilHealthy();
   const before = await ordersOf(market);

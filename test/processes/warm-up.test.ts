@@ -21,7 +21,7 @@ const scratchOf = (market: Market) => join(market.data, "warm-up");
 const hasScratchOrders = (market: Market) =>
   spawnSync("grep", ["-rq", "customer-1", scratchOf(market)]).status === 0;
 
-test("a warm-up gives way to real orders, and leaves no trace in the market", async (t) => {
+test("the --warm-up phase ends early when real orders arrive, and its scratch orders leave no trace in the market", async (t) => {
   const archive = temporaryDirectory(t);
   const market = await startMarket(t, {
     orders: 1,
@@ -51,7 +51,7 @@ test("a market that is stopped during its warm-up gives no warning, and leaves n
   assert.deepEqual([await market.exited, existsSync(scratchOf(market))], [0, false]);
 });
 
-test("the files of a killed warm-up are removed by a start without a warm-up", async (t) => {
+test("scratch files left by a market killed during --warm-up are removed at the next start, even without that flag", async (t) => {
   const market = await startMarket(t, small);
   await eventually("scratch orders", () => hasScratchOrders(market));
   market.supervisor.kill("SIGKILL");
@@ -61,7 +61,9 @@ test("the files of a killed warm-up are removed by a start without a warm-up", a
   assert.ok(!existsSync(scratchOf(market)));
 });
 
-test("a market with little free space sells without a warm-up", { skip: cannotMount }, async (t) => {
+test("a market with little free disk space skips its warm-up, and takes orders", {
+  skip: cannotMount,
+}, async (t) => {
   const disk = new ResizableDisk(256);
   cleanUp(t, disk.unmount);
   const market = await startMarket(t, { ...small, parent: disk.path });
@@ -75,8 +77,8 @@ test("a market with little free space sells without a warm-up", { skip: cannotMo
   );
 });
 
-test("a replica that is paused while the warm-up ends closes its scratch files when it resumes", async (t) => {
-  // The warm-up could end before a transfer of leadership.
+test("a replica that is paused when the warm-up ends closes its scratch files after it is resumed", async (t) => {
+  // Do not wait for the preferred replica to become leader, because the warm-up could be over by then.
   const market = await startMarket(t, { ...small, orders: 3 }, { awaitsLeader: false });
   const { pid } = await market.process("order-1");
   const hasOpenFiles = () => spawnSync("ls", ["-l", `/proc/${pid}/fd`]).stdout.includes("/warm-up/");
@@ -93,7 +95,7 @@ test("a replica that is paused while the warm-up ends closes its scratch files w
   assert.equal((await market.process("order-1")).pid, pid);
 });
 
-test("a warm-up can be stopped while its components still wait for their replicas", async () => {
+test("the warm-up's scratch catalog and front-end can be stopped while they still wait for a replica, and release their ports", async () => {
   const address = async () => ({ host: "127.0.0.1", port: await choosePort() });
   const common = {
     id: 1,

@@ -15,7 +15,7 @@ import {
 import { isRequestEvent } from "../../src/protocol/request-events.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
-test("watch --requests shows each request's steps without client-supplied text, and other watchers get no steps", async (t) => {
+test("`watch --requests` shows each request's steps without any client-supplied text, and the steps reach no other watcher or log", async (t) => {
   const market = await startMarket(t, { words: ["--standalone", "--dialect", "asterix"] });
   const timeline = await market.watch();
   const watcher = spawn(process.execPath, [entry, "watch", "--requests", "--data", market.data]);
@@ -64,7 +64,7 @@ test("watch --requests shows each request's steps without client-supplied text, 
   );
 });
 
-test("watch --requests fails if the supervisor ignores the flag, as that of version 0.4 does", async (t) => {
+test("`watch --requests` fails with an explanation if the supervisor is too old (version 0.4) to trace requests", async (t) => {
   const data = temporaryDirectory(t);
   const socket = chooseSocket(data);
   const replies = [

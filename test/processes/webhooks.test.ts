@@ -1,4 +1,4 @@
-/** Deliveries to the receiver of docs/webhooks.md, while real processes are killed. */
+/** Tests webhook deliveries to the example receiver in docs/webhooks.md, while real processes are killed. */
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
@@ -15,7 +15,7 @@ interface Page {
   readonly next: string;
 }
 
-/** The ids of all changes after a position. */
+/** Returns the ids of all changes in the change feed after log position `position`. */
 async function changesAfter(url: string, position: string): Promise<readonly string[]> {
   const ids: string[] = [];
   for (let after = position; ; ) {
@@ -28,7 +28,7 @@ async function changesAfter(url: string, position: string): Promise<readonly str
 
 const theMarket = shareMarket({ frontends: 2, catalogs: 0, words: ["--allow-private-webhooks"] });
 
-test("after an erasure, no webhook delivery of an order, a cancellation or a hold names the customer", async (t) => {
+test("after a customer is erased, pending webhook deliveries no longer contain that customer's name or references", async (t) => {
   const { url } = theMarket();
   const port = await choosePort();
   const { id } = dataOf(await call(`${url}/webhooks`, { body: { url: `http://127.0.0.1:${port}/` } }));
@@ -61,7 +61,7 @@ test("after an erasure, no webhook delivery of an order, a cancellation or a hol
   assert.doesNotMatch(bodies.slice(1).join("\n"), /erased-(ada|basket)/);
 });
 
-test("a receiver that was down gets every change once and in order, whatever is killed", async (t) => {
+test("a webhook receiver that was down gets every change once and in order, although the leader and front-ends are killed", async (t) => {
   const market = theMarket();
   const { url } = market;
   const port = await choosePort();
@@ -69,7 +69,7 @@ test("a receiver that was down gets every change once and in order, whatever is 
   const [, id = "", firstSecret = ""] =
     /^webhook (\d+) gets .*\nsecret .*: (whsec_\S+)\n$/.exec(stdout) ?? [];
   assert.notEqual(firstSecret, "", stdout);
-  // The receiver gets the new secret, which has to survive the kills too.
+  // Rotate the secret, and give the receiver only the new one, to check that the rotation also survives the kills.
   const rotated = (await market.run("webhook", "rotate", id, "--overlap", "0")).stdout;
   const [, secret = ""] = /^webhook \d+ has a new secret.*\nsecret .*: (whsec_\S+)\n$/.exec(rotated) ?? [];
   assert.ok(secret !== "" && secret !== firstSecret, rotated);
@@ -77,7 +77,8 @@ test("a receiver that was down gets every change once and in order, whatever is 
   let isOrdering = true;
   const order = { body: { name: "FishCo", quantity: 1, customer: "ada" } };
   const ordering = (async () => {
-    // A killed front-end may leave its client without a reply. What counts is what the market has recorded.
+    // Ignore failed requests to a killed front-end: the deliveries are compared with the change feed, not with these
+    // replies.
     while (isOrdering) {
       await call(`${url}/orders`, order).catch(() => {});
       await sleep(20);

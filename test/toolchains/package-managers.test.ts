@@ -1,4 +1,4 @@
-/** Yarn 1 and pnpm install the client from its tarball, and the server from the git URL of the last commit. */
+/** Tests that Yarn 1 and pnpm can install the client from its tarball, and the server from a git URL. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { root } from "../processes/terminal.test-support.ts";
@@ -15,8 +15,8 @@ client.close();
 `;
 
 for (const [manager, version] of Object.entries({ yarn: "1.22.22", pnpm: "12.31.0" }))
-  test(`${manager} installs packages that start a market and place an order`, async (t) => {
-    // Yarn would install a missing node-gyp globally. It finds npm's copy only beside the system's Node.
+  test(`bazaar and bazaar-client, installed with ${manager}, start a market and place an order`, async (t) => {
+    // Provide node-gyp, or Yarn would install it globally: Yarn looks for npm's copy only beside the system's Node.
     const tools = await projectWith(t, `${manager}@${version}`, "node-gyp@13.2.0", clientPackage);
     await tools.run(`git clone --quiet --bare --depth 1 'file://${root}' bazaar.git`);
     const project = await projectWith(t);

@@ -1,4 +1,7 @@
-/** A shop's project in a temporary folder. The tools of these tests are large, so they are installed there and not in the checkout. */
+/**
+ * Creates a temporary npm project for toolchain tests. The tools are large, so they are installed there and not in the
+ * checkout.
+ */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
@@ -7,11 +10,14 @@ import { root, Terminal } from "../processes/terminal.test-support.ts";
 
 export const installWithinMs = 400_000;
 
-/** Bazaar's packages, as last built. */
+/** The folders of Bazaar's two npm packages. Their content comes from the most recent build. */
 export const serverPackage = root;
 export const clientPackage = join(root, "dist/client");
 
-/** `packages`: names with versions, or folders, which are installed as tarballs. */
+/**
+ * Creates a project and installs `packages`. Each is a `name@version`, or a folder, which is packed and installed as a
+ * tarball.
+ */
 export async function projectWith(t: TestContext, ...packages: readonly string[]): Promise<Terminal> {
   const project = new Terminal("empty");
   cleanUp(t, () => project.close());

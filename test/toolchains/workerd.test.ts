@@ -1,4 +1,4 @@
-/** The client in workerd, the runtime of Cloudflare Workers, with and without its imitation of Node. */
+/** Tests the client library in workerd, the runtime of Cloudflare Workers, with and without Node compatibility. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -42,7 +42,7 @@ const config :Workerd.Config = (
 );
 `;
 
-test("a worker orders, signs a buyer's token, and never reports a lost reply as a definite failure", async (t) => {
+test("in a Cloudflare Worker, the client places orders, signs a buyer's token, and reports a lost reply as an unknown outcome", async (t) => {
   const project = await projectWith(t, "workerd@1.20261211.1", clientPackage);
   writeFiles(project, { "worker.js": worker });
   await project.run(`'${root}node_modules/.bin/esbuild' worker.js --bundle --format=esm --outfile=bundle.js`);
