@@ -147,7 +147,7 @@ test("orders continue while the archive is unavailable, and the archive catches 
     await ledger.place(5);
   const { orders } = await market.process("order-1");
   await market.stop();
-  assert.match(market.said, /lacks the newest commands/);
+  assert.match(market.said, /lacks the market's newest changes/);
   await market.up();
   assert.equal(existsSync(archive), false);
   renameSync(`${archive}.away`, archive);

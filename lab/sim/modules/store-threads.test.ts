@@ -179,7 +179,7 @@ describe("a store on a simulated disk", () => {
     await fill();
     const other = { cluster: "sample", replica: 2 };
     await assert.rejects(machine.open({ identity: other }), fails("wrong-data", /belongs to replica 1/));
-    await assert.rejects(machine.open({ create: true }), fails("wrong-data", /has a state already/));
+    await assert.rejects(machine.open({ create: true }), fails("wrong-data", /already contains a market/));
     assert.equal((await machine.store()).flushed, 50);
   });
 

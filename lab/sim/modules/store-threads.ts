@@ -160,7 +160,7 @@ function writerCalls(file: StoreFile, { identity, create }: WriterOptions): Asyn
       const { index, state, copying } = await rows.load();
       if (cluster !== identity.cluster || replica !== identity.replica)
         throw wrongData(`${file.path} belongs to replica ${replica} of cluster ${cluster}`);
-      if (create && index > 0) throw wrongData(`${file.path} has a state already`);
+      if (create && index > 0) throw wrongData(`${file.path} already contains a market`);
       return {
         index,
         size: { items: state?.items.length ?? 0, otherRows: 0 },

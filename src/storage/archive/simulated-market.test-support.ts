@@ -1,6 +1,6 @@
 /**
- * A market under load with three archivers, on a virtual clock. Its commands, segments, full copies and restores are the
- * real ones; the replicated log is an array.
+ * A simulated market that keeps taking orders while three archivers run, on a virtual clock. Commands, segments, full
+ * copies and restores use the real code; the replicated log is only an array.
  */
 import type { TestContext } from "node:test";
 import {
@@ -33,7 +33,7 @@ import { Archiver, type ArchiverHost } from "./shipping/archiver.ts";
 
 const stepMs = 200;
 
-/** Whether the status says that the archive has everything but the last five seconds. */
+/** Whether the status claims that the archive can be restored, and lacks at most the last five seconds. */
 export const isHealthy = ({ isRestorable, problem, lagMs }: ArchiveStatus): boolean =>
   isRestorable === true && problem === undefined && lagMs <= archiveLagMaxMs;
 
@@ -41,7 +41,7 @@ export class SimulatedMarket {
   readonly notes = new MemoryObjects();
   readonly archivers: Archiver[] = [];
   readonly warnings: string[] = [];
-  /** While this is set, the log's entries are ticks instead of orders. */
+  /** While this is true, the market commits ticks instead of orders. */
   isIdle = false;
   readonly #t: TestContext;
   readonly #storageOf: (replica: number) => MarketObjects;
@@ -50,7 +50,7 @@ export class SimulatedMarket {
   readonly #store = openMemoryStore();
   readonly #entries: LogEntry[] = [];
   readonly #orderTimes: number[] = [];
-  /** The shippers and archivers that wait for the storage. */
+  /** The shippers and archivers that are still waiting for a storage request, and so must not be polled again. */
   readonly #busy = new Set<unknown>();
   #term = 0;
   #compacted = 0;
@@ -67,7 +67,7 @@ export class SimulatedMarket {
     return present(this.archivers[this.#term % 3], "the leader");
   }
 
-  /** The archive's status, as `status` and `doctor` would see it. */
+  /** The archive's status, merged from all replicas, as `bazaar status` and `bazaar doctor` would see it. */
   get status(): ArchiveStatus {
     return present(
       mergeArchiveStatuses(
@@ -78,12 +78,12 @@ export class SimulatedMarket {
     );
   }
 
-  /** The number of orders that are older than five seconds. */
+  /** The number of orders that are older than five seconds, and that a healthy archive must therefore contain. */
   get promisedOrders(): number {
     return this.#orderTimes.findLastIndex((atMs) => atMs < Date.now() - archiveLagMaxMs) + 1;
   }
 
-  /** Drops the entries that every replica has seen in the archive. */
+  /** Compacts the log: drops the entries that every replica knows to be archived. */
   compact(): void {
     this.#compacted = Math.min(...this.archivers.map(({ shipper }) => shipper.cursor)) - 1;
   }
@@ -106,8 +106,9 @@ export class SimulatedMarket {
   }
 
   /**
-   * Simulates five entries a second. One task runs at a time, so a seed is reproducible. A slow storage calls this
-   * again to let other tasks run.
+   * Runs the market for this many simulated seconds, with five log entries a second. Only one task runs at a time, so a
+   * seed is reproducible. A simulated slow storage calls this method recursively, to let other tasks run while it
+   * delays a request.
    */
   async run(seconds: number): Promise<void> {
     for (let ms = 0; ms < seconds * 1_000; ms += stepMs) {
@@ -121,7 +122,9 @@ export class SimulatedMarket {
     }
   }
 
-  /** Skips to the next regular maintenance, or further. */
+  /**
+   * Advances the clock by `ms`, by default to the next regular maintenance, and then runs the market for five seconds.
+   */
   async skip(ms = 15 * 60_000): Promise<void> {
     this.#t.mock.timers.tick(ms);
     await this.run(5);
@@ -187,8 +190,8 @@ export class SimulatedMarket {
 }
 
 /**
- * The number of orders after a restore of the newest state, or -1 if the restore fails. The restore verifies the state
- * hashes.
+ * Restores the archive's newest state, verifying the state hashes, and returns its number of orders. Returns -1 if the
+ * restore fails.
  */
 export async function restoredOrders(objects: MarketObjects): Promise<number> {
   const archive = { objects, inventory: await takeInventory(objects) };

@@ -1,4 +1,7 @@
-/** Whatever the storage does, the archive restores every order but the last five seconds, or the market says that it cannot. */
+/**
+ * Injects random storage faults, and checks that either the archive restores every order older than five seconds, or
+ * the market reports that it cannot.
+ */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { byDepth } from "../../lib/depth.test-support.ts";
@@ -59,8 +62,8 @@ async function history(t: TestContext, seed: number, seen: Set<string>): Promise
   const objects = new MemoryObjects();
   let [rate, kinds, slowLeft] = [0, faults as readonly Fault[], 0];
   const requests = new Map<string, number>();
-  // Concurrent reads end in any order, so each key has its own sequence of faults. The random parts of keys are
-  // ignored.
+  // Give each object key its own random sequence of faults, so that the order in which concurrent reads finish does not
+  // matter. Random ids within the keys are left out.
   const draw = (key: string): Fault | undefined => {
     const name = key.replace(/-\w{8}\/|[\w-]{36}$/, "");
     const state =
@@ -82,8 +85,8 @@ async function history(t: TestContext, seed: number, seen: Set<string>): Promise
   };
   const market = new SimulatedMarket(t, () => faulty(objects, draw, wait));
 
-  // First inject each kind of fault alone into a healthy archive: among other faults, the market would report trouble
-  // anyway.
+  // First inject each kind of fault on its own into a healthy archive. Mixed with other faults, an undetected one could
+  // be masked, because the market would report trouble anyway.
   for (const fault of faults) {
     rate = 0;
     await market.skip();
@@ -119,10 +122,14 @@ async function history(t: TestContext, seed: number, seen: Set<string>): Promise
   await judge();
 }
 
-test("under storage faults, the archive is restorable or the market says that it is not", async (t) => {
+test("under random storage faults, either the archive can be restored or the market reports that it cannot", async (t) => {
   const seen = new Set<string>();
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++)
-    await t.test(`random storage faults with BAZAAR_TEST_SEED=${seed}`, (part) => history(part, seed, seen));
-  // Check this only for the default seeds: others may never draw some kind of fault.
+    await t.test(
+      `the archive is restorable or reported as unhealthy, under the storage faults of BAZAAR_TEST_SEED=${seed}`,
+      (part) => history(part, seed, seen),
+    );
+  // Check that every fault and both outcomes occurred, but only for the default seeds: other seeds may never draw some
+  // kind of fault.
   if (firstSeed === 1) assert.deepEqual([...seen].sort(), [...faults, "reported", "restored"].sort());
 });

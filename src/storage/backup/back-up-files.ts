@@ -11,7 +11,10 @@ import type { Contents, Origin } from "./metadata.ts";
 
 const rangeBytes = 512 * 1024;
 
-/** Writes the backup. Rejects with `CommandFailure`, the output's own failure, or the signal's reason. */
+/**
+ * Writes a backup of the database in `directory` to `output`. Rejects with `CommandFailure`, with the error that
+ * `output` throws, or with the abort reason of `signal`.
+ */
 export async function backUpFiles(
   { directory, identity }: { readonly directory: string; readonly identity: Identity },
   origin: Origin,
@@ -29,7 +32,7 @@ export async function backUpFiles(
         await setImmediate();
         signal.throwIfAborted();
         const range = await snapshot.rows(table, writer.progress[table], rangeBytes);
-        // A range begins with the number of its rows.
+        // An encoded range begins with its number of rows, so 0 means that the table is exhausted.
         if (range[0] === 0) break;
         await writer.add(table, range);
       }

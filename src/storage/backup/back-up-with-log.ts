@@ -1,6 +1,6 @@
 /**
- * Takes a backup of a replica whose disk is full. Its database lacks the newest entries of its log, and cannot take them. So
- * they are applied to a copy of the database on another disk.
+ * Takes a backup of a replica whose disk is full. Its database lacks the newest log entries, and has no room for them.
+ * So this copies the database to another disk, and applies those entries to the copy.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -18,11 +18,14 @@ import type { Contents, Origin } from "./metadata.ts";
 interface LoggedReplica {
   readonly directory: string;
   readonly identity: Identity;
-  /** Calls `each` with the log's entries from an index on. Resolves to the last entry that was compacted. */
+  /** Calls `each` with the log's entries, starting at index `from`. Resolves to the last entry that was compacted. */
   read(from: number, each: (entry: LogEntry) => boolean): Promise<{ readonly index: number }>;
 }
 
-/** Writes the backup, using the directory `parent` for the temporary copy. Rejects as `backUpFiles` does. */
+/**
+ * Writes a backup of the replica, keeping a temporary copy of its database under the directory `parent`. Rejects with
+ * the same errors as `backUpFiles`.
+ */
 export async function backUpWithLog(
   replica: LoggedReplica,
   parent: string,

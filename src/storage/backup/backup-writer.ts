@@ -1,7 +1,7 @@
 /**
- * Writes a copy of a market's state into a backup file instead of a store. It implements the same interface as a
- * store that copies another replica (`IncomingCopy` in storage/store/port.ts). Like a store, it accepts the copy only if all rows
- * together match the state's hash, so a completed backup can be restored.
+ * Writes a copy of a market's state into a backup file. It implements `IncomingCopy` (storage/store/port.ts), the
+ * interface through which a store receives a copy from another replica. Like a store, it accepts the copy only if all
+ * rows together match the state's hash, so a completed backup can be restored.
  */
 
 import { schema } from "../../app/schema.ts";
@@ -24,18 +24,21 @@ const statePartBytes = 1024 * 1024;
 /** Receives the bytes of a backup, in order. */
 export interface BackupOutput {
   write(bytes: Uint8Array): Promise<void>;
-  /** Discards everything written so far, for this reason. Rejects if the output cannot do that any more. */
+  /** Discards everything written so far. If the output cannot do that, it rejects with an error that quotes `why`. */
   restart(why: string): Promise<void>;
 }
 
-/** The rows written so far do not belong to the state, although no replica is damaged. Copy another state instead. */
+/**
+ * Thrown when the rows written so far come from a different snapshot than the state, and do not fit it. No replica is
+ * damaged: the caller should copy another snapshot.
+ */
 export class RowsOfOtherState extends Error {
   override readonly name = "RowsOfOtherState";
 }
 
 const zeroPerTable: CopyProgress = { orders: 0, cancellations: 0, journal: 0, answers: 0 };
 
-/** Writes one backup. If a copy fails midway, the next one continues where it stopped. */
+/** Writes one backup. If copying from one replica fails midway, copying from the next continues where it stopped. */
 export class BackupWriter implements IncomingCopy {
   readonly #output: BackupOutput;
   readonly #origin: Origin;
@@ -64,7 +67,7 @@ export class BackupWriter implements IncomingCopy {
     return this.#contents;
   }
 
-  /** Call this before each copy, whether it begins or continues the backup. */
+  /** Call this before each attempt to copy from a replica, whether the attempt starts or continues the backup. */
   async begin(): Promise<void> {
     this.#states++;
     if (this.#started) return;
@@ -92,7 +95,7 @@ export class BackupWriter implements IncomingCopy {
     if (!isBootstrapped(state)) {
       throw new OperatingFailure(
         "unavailable",
-        `The market is still being bootstrapped: ${items.length} of its ${state.definition.itemCount} items are there. Back it up once \`up\` says that it is ready.`,
+        `The market is still being bootstrapped: ${items.length} of its ${state.definition.itemCount} items are loaded. Back it up once \`up\` says that it is ready.`,
       );
     }
     if (this.#isNewerThan(counters))
@@ -141,7 +144,7 @@ export class BackupWriter implements IncomingCopy {
     return equalHash(sum.value(), state.counters.hash);
   }
 
-  /** Starts over, because it is unknown which rows are wrong. */
+  /** Discards the backup and starts over after a hash mismatch, because it is unknown which rows are wrong. */
   async #restart(why: string): Promise<void> {
     await this.#output.restart(why);
     this.#states = 0;

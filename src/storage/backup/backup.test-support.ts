@@ -1,4 +1,4 @@
-/** Takes backups into real files, from sources on real sockets. */
+/** Test helpers that take backups from snapshot servers on real sockets, and write them into real files. */
 import { mkdtemp, open, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -40,7 +40,7 @@ export class MemoryOutput implements BackupOutput {
   }
 }
 
-/** Takes a backup from these sources. The last one is the leader. */
+/** Takes a backup from these snapshot servers. The last one acts as the leader, and the others as followers. */
 export async function backUp(
   output: BackupOutput,
   sources: readonly TestSource[],

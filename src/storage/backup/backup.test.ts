@@ -37,13 +37,14 @@ async function restored(t: TestContext, bytes: Uint8Array): Promise<Store> {
   return store;
 }
 
-/** The state without the fields that a restore changes on purpose. */
+/** Reads a store's state for comparison, leaving out the fields that a restore changes on purpose. */
 async function comparable(store: Store): Promise<unknown> {
   const { state, index, term } = await store.load();
   const { sessions: _, counters, ...rest } = sortedState(state) as { sessions: unknown; counters: object };
   const webhooks = state && rowsIn(state, webhooksTable).map(({ claim: __, failure: ___, ...row }) => row);
   const orders = await store.orders({ limit: 1_000_000 });
-  // The hash includes the webhooks. `digest` checks it.
+  // Leave out the state hash, because it includes the webhooks, which a restore changes. The test checks it with
+  // `digest`.
   const unchanged = { ...counters, position: undefined, hash: undefined };
   return { index, term, rest: { ...rest, webhooks }, counters: unchanged, orders };
 }
@@ -66,7 +67,7 @@ test("a backup contains the whole state, and a store restored from it passes its
   assert.equal(contents.index, index);
 });
 
-test("requests made in a session after the backup are not carried out after a restore", async (t) => {
+test("a restore closes every front-end session, so that requests sent in it after the backup are never executed", async (t) => {
   const model = storeOf(60);
   const output = new MemoryOutput();
   await backUp(output, [await openSource(t, 1, model)]);
@@ -80,7 +81,7 @@ test("requests made in a session after the backup are not carried out after a re
   assert.deepEqual(after?.sessionAnswers.length, before?.sessionAnswers.length);
 });
 
-/** A store that fails after `ranges` ranges of orders. */
+/** Wraps a snapshot so that reading its orders fails after `ranges` successful reads. */
 function failingAfter(frozen: Snapshot, ranges: number): Snapshot {
   let left = ranges;
   return {
@@ -92,7 +93,7 @@ function failingAfter(frozen: Snapshot, ranges: number): Snapshot {
   };
 }
 
-test("a market that lacks some of its initial items cannot be backed up", async (t) => {
+test("a backup is refused while a new market is still loading its initial items", async (t) => {
   const duringBootstrap = (frozen: Snapshot): Snapshot => {
     const { definition, ...rest } = frozen.state;
     const state = { ...rest, definition: { ...definition, itemCount: 5_000 } };
@@ -105,7 +106,7 @@ test("a market that lacks some of its initial items cannot be backed up", async 
   );
 });
 
-test("when a source fails, the next one continues the backup", async (t) => {
+test("when the replica being copied fails, the backup continues from the next replica without starting over", async (t) => {
   const model = storeOf(60);
   const dying = await openSource(
     t,
@@ -118,7 +119,7 @@ test("when a source fails, the next one continues the backup", async (t) => {
   assert.deepEqual(await comparable(await restored(t, output.bytes)), await comparable(model));
 });
 
-test("if the copied rows are newer than a source's state, a newer state is requested", async (t) => {
+test("if the rows copied so far are newer than the next replica's snapshot, the backup finishes from a newer snapshot", async (t) => {
   const older = storeOf(40);
   const model = storeOf(70);
   const dying = await openSource(
@@ -146,7 +147,7 @@ test("if the copied rows are newer than a source's state, a newer state is reque
   assert.deepEqual(await comparable(await restored(t, output.bytes)), await comparable(model));
 });
 
-test("if the rows do not match the state's hash, the backup starts over from another source", async (t) => {
+test("if the copied rows do not match the state's hash, the backup starts over from another replica", async (t) => {
   const model = storeOf(60);
   const otherTimes = (frozen: Snapshot): Snapshot => ({
     ...frozen,
@@ -168,7 +169,7 @@ test("if the rows do not match the state's hash, the backup starts over from ano
   assert.deepEqual(await comparable(await restored(t, output.bytes)), await comparable(model));
 });
 
-test("the leader is copied only when no follower sends anything", async (t) => {
+test("a backup copies from the leader only after the followers have sent nothing for a set time", async (t) => {
   const model = storeOf(30);
   const refusing = await openSource(
     t,
@@ -199,7 +200,7 @@ test("a backup fails after a timeout if no replica can be copied", async (t) => 
   );
 });
 
-test("a backup keeps the description of its origin", async (t) => {
+test("a backup file records the name, cluster id and secret of the market that it came from", async (t) => {
   const output = new MemoryOutput();
   await backUp(output, [await openSource(t, 1, storeOf(3))]);
   assert.deepEqual((await (await fileOf(t, output.bytes)).check()).origin, origin);

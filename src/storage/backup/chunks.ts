@@ -13,7 +13,10 @@ import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { assert } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 
-/** Incremented by every change that older versions would misread. Format 2 added the journal. */
+/**
+ * The version of the backup file format. Increment it for any change that older versions would misread. Format 2 added
+ * the journal.
+ */
 const backupFormat = 2;
 const firstLine = (format: number): string => `bazaar backup ${format}\n`;
 const firstLinePattern = /^bazaar backup ([0-9]{1,9})\n/;
@@ -24,7 +27,7 @@ const headerBytes = 9;
 const hashBytes = 32;
 /** The maximum size of a chunk. Ranges of rows are far smaller, and a larger state is split into several chunks. */
 const chunkBytesMax = 64 * 1024 * 1024;
-/** How much of the file's end is read: enough for the `end` chunk and the hash before it. */
+/** How many bytes `readEnds` reads from the end of the file: enough for the `end` chunk and the hash before it. */
 const tailBytes = 1024;
 
 const kinds = ["description", "orders", "cancellations", "answers", "state", "end", "journal"] as const;
@@ -35,7 +38,7 @@ export interface Chunk {
   readonly bytes: Uint8Array;
 }
 
-/** The part of a `FileHandle` that reading needs. */
+/** The methods of a `FileHandle` that are needed to read a backup. */
 export interface BackupFile {
   stat(): Promise<{ readonly size: number }>;
   read(
@@ -63,7 +66,7 @@ function hashOf(...parts: readonly Uint8Array[]): Uint8Array {
 export class ChunkEncoder {
   #last: Uint8Array = new Uint8Array(0);
 
-  /** Returns the first bytes of a file. Resets an encoder that was used before. */
+  /** Starts a backup file, and returns its first line. Any earlier state of the encoder is reset. */
   begin(): Uint8Array {
     const line = Buffer.from(firstLine(backupFormat));
     this.#last = hashOf(line);
@@ -82,7 +85,7 @@ export class ChunkEncoder {
   }
 }
 
-/** Returns `length` bytes from `offset` on, or fewer at the end of the file, which has `size` bytes. */
+/** Reads `length` bytes at `offset`, or fewer if the file ends before that. `size` is the file's size. */
 async function readAt(file: BackupFile, size: number, offset: number, length: number): Promise<Buffer> {
   const bytes = Buffer.allocUnsafe(Math.min(length, size - offset));
   for (let have = 0; have < bytes.length; ) {
@@ -141,7 +144,10 @@ export async function* readChunks(file: BackupFile): AsyncGenerator<Chunk, void>
   }
 }
 
-/** The bytes of the first and of the last chunk, without reading what is between them. Throws `BackupDamaged`. */
+/**
+ * Reads the contents of a backup's first and last chunks, without reading what is between them. Throws `BackupDamaged`
+ * if either is damaged.
+ */
 export async function readEnds(
   file: BackupFile,
 ): Promise<{ readonly first: Uint8Array; readonly last: Uint8Array }> {
@@ -163,7 +169,10 @@ export async function readEnds(
   throw new BackupDamaged("The end of the backup is missing or damaged.");
 }
 
-/** Decodes a chunk whose checksum is right. Any error now was made when the backup was written. */
+/**
+ * Decompresses a chunk whose checksum has been verified. So an error here means that the backup was written
+ * incorrectly, not damaged later.
+ */
 function unpack(header: Buffer, packed: Uint8Array, from: number): Chunk {
   const unreadable = (cause?: unknown): BackupDamaged =>
     new BackupDamaged(`The backup was written incorrectly: the chunk at byte ${from} cannot be read.`, cause);

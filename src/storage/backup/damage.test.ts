@@ -1,4 +1,4 @@
-/** Any change to a backup file is detected, wherever it is. */
+/** Tests that any damage to a backup file is detected, wherever in the file it is. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { byDepth } from "../../lib/depth.test-support.ts";
@@ -40,10 +40,10 @@ const damages: Readonly<Record<string, Damage>> = {
       bytes,
       (chunks[integerBetween(random, 0, chunks.length - 2)] ?? 0) + integerBetween(random, 0, 8),
     ),
-  "it is cut": (bytes) => bytes.subarray(0, anywhere(bytes)),
-  "it is cut between two chunks": (bytes, chunks) =>
+  "it is truncated": (bytes) => bytes.subarray(0, anywhere(bytes)),
+  "it is truncated between two chunks": (bytes, chunks) =>
     bytes.subarray(0, chunks[integerBetween(random, 0, chunks.length - 2)]),
-  "a stretch of it is zeros": (bytes) => {
+  "a range of bytes is zeroed": (bytes) => {
     const at = anywhere(bytes);
     const end = Math.min(at + 512, bytes.length);
     if (bytes.subarray(at, end).every((byte) => byte === 0)) return flipped(bytes, at);
@@ -53,15 +53,15 @@ const damages: Readonly<Record<string, Damage>> = {
     const i = integerBetween(random, 0, chunks.length - 2);
     return Buffer.concat([bytes.subarray(0, chunks[i]), bytes.subarray(chunks[i + 1])]);
   },
-  "a chunk comes twice": (bytes, chunks) => {
+  "a chunk is duplicated": (bytes, chunks) => {
     const i = integerBetween(random, 0, chunks.length - 2);
     return Buffer.concat([bytes.subarray(0, chunks[i + 1]), bytes.subarray(chunks[i])]);
   },
-  "something is behind its end": (bytes) => Buffer.concat([bytes, Buffer.from([0])]),
+  "a byte is appended": (bytes) => Buffer.concat([bytes, Buffer.from([0])]),
 };
 
 for (const [what, damage] of Object.entries(damages)) {
-  test(`a backup is refused if ${what}`, async (t) => {
+  test(`checking a backup file fails after this damage to the file: ${what}`, async (t) => {
     const { bytes, file } = await backupOf(t);
     await file.check();
     for (let i = 0; i < byDepth(3, 3, 25); i++) {
@@ -73,14 +73,14 @@ for (const [what, damage] of Object.entries(damages)) {
   });
 }
 
-test("other files and empty files are rejected as backups", async (t) => {
+test("an empty file, or a file that is not a backup, is rejected by the backup check", async (t) => {
   const file = await fileOf(t, Buffer.from("order_number,line,position\r\n0,1,12\r\n"));
   await assert.rejects(file.check(), /This is not a Bazaar backup/);
   await file.change(Buffer.alloc(0));
   await assert.rejects(file.check(), BackupDamaged);
 });
 
-test("the error for a backup of a later format says which version can read it", async (t) => {
+test("a backup in a newer file format is rejected with advice to use a newer version of Bazaar", async (t) => {
   const file = await fileOf(t, Buffer.from("bazaar backup 3\nwhatever comes then"));
   await assert.rejects(
     file.check(),
@@ -88,7 +88,7 @@ test("the error for a backup of a later format says which version can read it", 
   );
 });
 
-test("a backup with unknown rules is rejected before anything is created", async (t) => {
+test("a backup of a market with an unknown rules version is rejected by the check that precedes a restore", async (t) => {
   const chunks = new ChunkEncoder();
   const contents = {
     position: 1,
@@ -116,7 +116,7 @@ test("a backup with unknown rules is rejected before anything is created", async
   await assert.rejects(file.check(), /uses rules 99, and this version of Bazaar knows rules 1 to/);
 });
 
-test("a backup that another program wrote without all metadata is rejected", async (t) => {
+test("a backup is rejected if its metadata lacks a required field, or has one of the wrong type", async (t) => {
   const file = await fileOf(t, Buffer.alloc(0));
   for (const description of [null, { ...origin, secret: undefined }, { ...origin, replicas: "3" }]) {
     const chunks = new ChunkEncoder();

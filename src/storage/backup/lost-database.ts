@@ -1,6 +1,6 @@
 /**
- * Finds out from the files whether a market with the embedded log has lost its state. A replica needs a database that
- * reaches the beginning of its log, or else a peer that has one.
+ * Inspects the replicas' files to find out whether a market that uses the embedded Raft log has lost its state. To
+ * recover, a replica needs a database that includes everything that its log has compacted, or else a peer that has one.
  */
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -26,7 +26,10 @@ export interface DatabaseLoss {
   readonly isDamaged: boolean;
 }
 
-/** The index of the last entry that a replica's log has compacted. 0 for a lost log, which the replica's start reports. */
+/**
+ * The index of the last entry that a replica's log has compacted. Returns 0 if the log is lost or damaged; the replica
+ * reports that itself when it starts.
+ */
 export async function compactedThrough(directory: string): Promise<number> {
   try {
     return (await readBase(new LogDirectory(join(directory, "log")))).index;
@@ -38,10 +41,11 @@ export async function compactedThrough(directory: string): Promise<number> {
 
 /**
  * Returns why the replica's database is unusable, or `undefined` if no problem is found. This reads only a few pages,
- * and the replica may be running.
+ * and is safe while the replica runs.
  */
 export async function databaseLoss(directory: string): Promise<DatabaseLoss | undefined> {
-  // Read the log first: it is never compacted beyond the database, so a running replica cannot cause a false alarm.
+  // Read the log's base before the database's index. The log is never compacted beyond the database, so in this order a
+  // running replica cannot cause a false alarm.
   const base = await compactedThrough(directory);
   if (base === 0) return undefined;
   const marked = damageFoundEarlier(directory);
@@ -55,7 +59,10 @@ export async function databaseLoss(directory: string): Promise<DatabaseLoss | un
   }
 }
 
-/** Describes a database that ends with the entry `index`, before its log begins. */
+/**
+ * Describes the loss of a database that is unusable because it ends at the log entry `index`, before the compacted log
+ * begins.
+ */
 export function shortDatabase(directory: string, index: number): DatabaseLoss {
   const aside = readRefillNote(directory);
   const found = index === 0 ? "is missing or incomplete" : `ends at entry ${index}, before the log begins`;
@@ -65,7 +72,10 @@ export function shortDatabase(directory: string, index: number): DatabaseLoss {
   return { directory, cause, isDamaged: false };
 }
 
-/** The losses of all these replicas; `undefined` if one of them may still have the state. */
+/**
+ * Returns why each replica's database is unusable, if all of them are. Returns `undefined` if any replica may still
+ * have the market's state.
+ */
 export async function totalLoss<Files>(
   replicas: readonly Files[],
   lossOf: (files: Files) => Promise<DatabaseLoss | undefined>,
@@ -83,8 +93,8 @@ export const causesOf = (losses: readonly DatabaseLoss[]): string =>
   losses.map(({ cause }) => `${cause}.`).join("\n");
 
 /**
- * Lines for the operator: why the databases are lost, and which commands recover the market. The market must have
- * stopped or be stopping.
+ * Builds the message that tells the operator why the databases are lost, and which commands recover the market. Use it
+ * only if the market has stopped or is stopping.
  */
 export function lossAdvice(losses: readonly DatabaseLoss[], market: Deployment): string {
   const damaged = losses.find(({ isDamaged }) => isDamaged)?.directory;

@@ -1,5 +1,6 @@
 /**
- * The metadata of a backup, as JSON: its origin in the first chunk, and a summary of its contents in the last one.
+ * The metadata of a backup file, stored as JSON. The first chunk describes the market that was backed up (`Origin`),
+ * and the last chunk summarises the contents.
  */
 import type { Restoration } from "../../protocol/restoration.ts";
 import { BackupDamaged } from "./chunks.ts";
@@ -8,13 +9,13 @@ export interface Origin {
   /** When the backup was started, in ISO 8601. */
   readonly begun: string;
   readonly market: string;
-  /** The id of the cluster that was backed up. A restored cluster gets its own. */
+  /** The id of the cluster that was backed up. A restored cluster gets a new id. */
   readonly cluster: string;
   /** The number of order replicas that the cluster was created with. */
   readonly replicas: number;
   /**
-   * Signs idempotency keys and order secrets. A restored cluster keeps it, so that the keys and secrets that clients
-   * hold remain valid.
+   * The secret with which the market signs idempotency keys and order secrets. A restored cluster keeps it, so that the
+   * idempotency keys and order secrets that clients hold remain valid.
    */
   readonly secret: string;
   /** The SHA-256 of the market's BAZAAR_TOKEN, if it had one, so that the restored market is protected too. */
@@ -30,9 +31,9 @@ export interface Contents {
   readonly items: number;
   readonly orders: number;
   readonly cancellations: number;
-  /** Rows of the journal. Absent from backups of the first format. */
+  /** The number of rows in the journal, the table behind the change feed. Absent from backups of format 1. */
   readonly journal?: number;
-  /** Remembered answers to client keys. */
+  /** The number of stored replies to requests with idempotency keys. */
   readonly answers: number;
   /** Index of the last log entry that the state includes. */
   readonly index: number;
@@ -74,7 +75,8 @@ export const readOrigin = (bytes: Uint8Array): Origin => readJson(bytes, originT
 export const readContents = (bytes: Uint8Array): Contents => readJson(bytes, contentsTypes);
 
 /**
- * The bytes passed their checksum, so errors here mean that another program wrote them. Unknown members are ignored.
+ * Parses a metadata chunk, and checks the types of its required fields. Unknown fields are ignored. The bytes have
+ * passed their checksum, so an error here means that another program wrote them.
  */
 function readJson<Value extends Origin | Contents>(bytes: Uint8Array, types: FieldTypes<Value>): Value {
   let value: Value;

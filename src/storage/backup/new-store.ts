@@ -1,4 +1,4 @@
-/** An empty database for a restore to fill. */
+/** Creates an empty database that a restore can fill. */
 import type { OperatingFailure } from "../../lib/failure.ts";
 import type { Identity } from "../sqlite/file/database.ts";
 import { openSqliteStore } from "../sqlite/open-sqlite-store.ts";

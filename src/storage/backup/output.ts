@@ -9,7 +9,7 @@ import { syncDirectory } from "../../lib/files/sync-directory.ts";
 import type { BackupOutput } from "./backup-writer.ts";
 
 export interface OpenedOutput extends BackupOutput {
-  /** The backup is complete: make it durable under its final name. Returns its size in bytes. */
+  /** Makes the completed backup durable under its final name. Returns its size in bytes. */
   finish(): Promise<number>;
   /** Delete what was written. */
   discard(): Promise<void>;
@@ -19,12 +19,12 @@ const fileExistsFailure = (path: string): CommandFailure =>
   usageFailure(`${path} exists already.`, "Choose another name, or overwrite the file with --force.");
 
 /**
- * The file is synced each time this much was written. One sync of a large backup would block the syncs of the
- * replicas' logs on the same disk, and with them orders.
+ * The backup file is synced after each this many bytes. A single sync of a large backup would block the syncs of the
+ * replicas' logs on the same disk, and so delay orders.
  */
 const syncEveryBytes = 8 * 1024 * 1024;
 
-/** Readable by the owner alone: a backup contains customers' texts and the market's secret. */
+/** Only the owner may read a backup file, because it contains customer data and the market's secret. */
 const mode = 0o600;
 
 export async function openFileOutput(file: string, force: boolean): Promise<OpenedOutput> {
@@ -110,7 +110,10 @@ class FileOutput implements OpenedOutput {
   }
 }
 
-/** Other subcommands exit with 0 when their reader closes the pipe; a backup fails, because it is incomplete. */
+/**
+ * Opens standard output as the destination of a backup. If the reader closes the pipe, the backup fails, because it is
+ * incomplete. Other subcommands exit with 0 in that case.
+ */
 export function openStandardOutput(): OpenedOutput {
   const { stdout } = process;
   if (stdout.isTTY)
@@ -118,7 +121,7 @@ export function openStandardOutput(): OpenedOutput {
       "A backup is binary and cannot be printed to a terminal: redirect the output, or name a file.",
     );
   stdout.removeAllListeners("error");
-  // The callback of the write reports the same error.
+  // Ignore the stream's error event: the callback of `stdout.write` below reports the same error.
   stdout.on("error", () => {});
   let written = 0;
   return {

@@ -40,13 +40,13 @@ export async function checkBackup(file: BackupFile): Promise<CheckedBackup> {
     }
     return { origin, contents, state: stateOf(parts) };
   }
-  throw new BackupDamaged("The backup lacks the description of its origin.");
+  throw new BackupDamaged("The backup lacks the metadata that says which market it came from.");
 }
 
 /**
- * Fills an empty store from a verified backup. The store then holds the initial state of the restored market, or without
- * `restoration` the state as it was. Throws
- * `OperatingFailure("wrong-data")` if the rows do not match that state.
+ * Fills an empty store from a verified backup. With `restoration`, the store gets the initial state of the restored
+ * market; without it, the state exactly as it was backed up. Throws `OperatingFailure("wrong-data")` if the rows do not
+ * match that state.
  */
 export async function fillStore(
   file: BackupFile,

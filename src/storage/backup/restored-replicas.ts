@@ -33,8 +33,8 @@ export interface RestoredReplica {
 }
 
 /**
- * Creates the replicas' files, and resolves when they are durable. `onFull` is passed to `withNewStore`. `engineUrl`
- * names the external engine, if one will keep the log.
+ * Creates the files of a restored market's replicas, and resolves when they are durable. `onFull` is told when the disk
+ * is full, and when it has space again. `engineUrl` names the etcd or PostgreSQL server, if one will keep the log.
  */
 export async function buildReplicas(
   replicas: readonly RestoredReplica[],

@@ -5,7 +5,7 @@ import { positionAfterRestore } from "./restored-state.ts";
 const now = Date.UTC(2026, 11, 19);
 const second = 1_000;
 
-test("a restored market continues beyond every position in use, even if one backup is restored twice", () => {
+test("a second restore of one backup starts at a position beyond any that the first restored market can have reached", () => {
   const first = positionAfterRestore(12_345, now);
   const again = positionAfterRestore(12_345, now + 60 * second);
   const fastest = 500_000;
@@ -26,6 +26,6 @@ test("a restored market continues beyond the backup's position even if the clock
   assert.ok(positionAfterRestore(first + 5, now - 86_400 * second) > first + 1_000_000_000);
 });
 
-test("positions stay within the range of SQLite integers for the next sixty years", () => {
+test("the starting position of a restored market stays below 2^51 for the next sixty years", () => {
   assert.ok(positionAfterRestore(1, Date.UTC(2086, 0)) < 2 ** 51);
 });

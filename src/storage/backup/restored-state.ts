@@ -1,6 +1,6 @@
 /**
  * Derives the initial state of a restored market from the state in the backup. The original market kept running after
- * the backup. Those later commands are lost, but clients may still refer to their positions and keys (see
+ * the backup. Its later commands are lost, but clients may still hold their positions and idempotency keys (see
  * protocol/restoration.ts).
  */
 
@@ -14,15 +14,21 @@ import type { Counters } from "../../market/values/counters.ts";
 import type { Restoration } from "../../protocol/restoration.ts";
 
 /**
- * No market applies this many commands per millisecond. So positions derived from the clock at this rate are ahead of
- * those of every market.
+ * The rate at which the clock is converted into a restored market's starting position. No market applies this many
+ * commands per millisecond, so that position is ahead of every existing market's.
  */
 const positionsPerMs = 1_000;
-/** The clock counts from 2020, to keep positions small. */
+/** The time that corresponds to position 0. It is 2020 rather than 1970, to keep positions small. */
 const epochMs = Date.UTC(2020, 0);
-/** Added to the backup's position if the clock is behind it. */
+/**
+ * How far a restored market skips beyond the backup's position, if the position derived from the clock is not beyond
+ * it.
+ */
 const minimumGap = 1_000_000_000_000;
-/** SQLite stores larger numbers from JavaScript as floating point. The clock reaches this limit in 2091. */
+/**
+ * The limit for a restored market's starting position, because SQLite stores larger numbers from JavaScript as floating
+ * point. Positions derived from the clock reach this limit in 2091.
+ */
 const positionMax = 2 ** 51;
 
 /**
@@ -47,7 +53,10 @@ export function restorationOf({ position: backupPosition, nextOrder: backupOrder
 export const restoredAtMs = ({ resumedAfter }: Restoration): number =>
   Math.floor(epochMs + resumedAfter / positionsPerMs);
 
-/** Returns the same market at its new position. Each table says what becomes of its rows. */
+/**
+ * Returns the restored market's initial state: the backup's state, moved to the new position. Each table's optional
+ * `restored` function adjusts that table's rows.
+ */
 export function restoredState(state: MarketState, restoration: Restoration): MarketState {
   const at = restoredAtMs(restoration);
   const hash = new HashSum(state.counters.hash);

@@ -22,27 +22,39 @@ const replica = (id: number, lastIndex: number, facts: Partial<Row> = {}): Row =
 
 const down = { up: false, life: "down" } as const;
 const cases: readonly (readonly [string, readonly Row[], number | undefined])[] = [
-  ["all answer", [replica(1, 7), replica(2, 9), replica(3, 8)], 9],
+  ["all replicas answer", [replica(1, 7), replica(2, 9), replica(3, 8)], 9],
   ["a majority answers", [replica(1, 7), replica(2, 99, down), replica(3, 8)], 8],
-  ["one of three answers", [replica(1, 7), replica(2, 9, down), replica(3, 8, down)], undefined],
-  ["two of four answer", [replica(1, 7), replica(2, 9), replica(3, 8, down), replica(4, 8, down)], undefined],
+  ["one of three replicas answers", [replica(1, 7), replica(2, 9, down), replica(3, 8, down)], undefined],
   [
-    "one of two that answer is silent now",
+    "two of four replicas answer",
+    [replica(1, 7), replica(2, 9), replica(3, 8, down), replica(4, 8, down)],
+    undefined,
+  ],
+  [
+    "one of the two running replicas has stopped responding",
     [replica(1, 7), replica(2, 9, { silent: true }), replica(3, 8, down)],
     undefined,
   ],
   [
-    "one has lost the end of its log",
+    "one of the two running replicas has lost the end of its log",
     [replica(1, 7), replica(2, 5, { inDoubt: true }), replica(3, 8, down)],
     undefined,
   ],
-  ["one recovers", [replica(1, 7), replica(2, 5, { state: "recovering" }), replica(3, 8, down)], undefined],
-  ["a learner does not count", [replica(1, 7), replica(2, 9, { membership: "learner" })], 7],
-  ["it is alone", [replica(1, 7)], 7],
+  [
+    "one of the two running replicas is recovering",
+    [replica(1, 7), replica(2, 5, { state: "recovering" }), replica(3, 8, down)],
+    undefined,
+  ],
+  [
+    "the only voter answers, and a learner is ahead of it",
+    [replica(1, 7), replica(2, 9, { membership: "learner" })],
+    7,
+  ],
+  ["the market has a single replica", [replica(1, 7)], 7],
 ];
 
 for (const [what, replicas, expected] of cases) {
-  test(`the last acknowledged entry is ${expected === undefined ? "unknown" : "known"} when ${what}`, () => {
+  test(`for a backup, the log index of the last acknowledged entry is ${expected === undefined ? "unknown" : "known"} when ${what}`, () => {
     assert.equal(acknowledgedThrough(replicas), expected);
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Which order replicas a backup can be copied from, and which log index a copy must include to have every
- * acknowledged order.
+ * Chooses the order replicas that a backup can be copied from, and the log index that the copy must reach to include
+ * every acknowledged order.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
@@ -12,7 +12,7 @@ import type { Sources } from "./take-backup.ts";
 
 type Row = ClusterStatus["processes"][number];
 
-/** How long to wait for a majority: replicas may be starting, or in an election. */
+/** How long a backup waits for a majority of the replicas to answer. They may be starting, or holding an election. */
 const majorityWithinMs = 10_000;
 const pollMs = 200;
 
@@ -23,9 +23,9 @@ function addressOf({ id, name, address, port }: Row): ServiceAddress {
 const isCopyable = (row: Row): boolean => row.up && row.state !== "recovering";
 
 /**
- * An acknowledged entry is in the logs of a majority, and any two majorities share a replica. So the highest last
- * index among any majority covers every acknowledged entry, with or without a leader. `undefined`: fewer than a
- * majority answered with a log that is known to be complete.
+ * Returns a log index at or after every acknowledged entry, or `undefined` if fewer than a majority of the replicas
+ * answered with a log that is known to be complete. An acknowledged entry is in the logs of a majority, and any two
+ * majorities share a replica. So the highest last index in any majority is enough, with or without a leader.
  */
 export function acknowledgedThrough(replicas: readonly Row[]): number | undefined {
   const voters = replicas.filter(({ membership = "voter" }) => membership === "voter");
@@ -86,7 +86,7 @@ export async function sourcesOf(status: () => Promise<ClusterStatus>): Promise<S
     if (performance.now() >= untilMs) {
       throw new CommandFailure(
         exitCodes.failure,
-        `${sourceFailures.unavailable}. Fewer than a majority of the order replicas respond, or none on this host, so it is unknown which orders were acknowledged.`,
+        `${sourceFailures.unavailable}. A backup needs a running replica on this host, and answers from a majority of the order replicas to know which orders were acknowledged.`,
         [
           "Start the replicas that are down. If they are lost for good, back up a single replica with --from NAME.",
         ],
@@ -96,7 +96,7 @@ export async function sourcesOf(status: () => Promise<ClusterStatus>): Promise<S
   }
 }
 
-/** The replica with this name, whatever its log includes. */
+/** Selects the replica with this name as the backup's only source, even if its log is behind. */
 export function namedSource({ processes }: ClusterStatus, name: string): Sources {
   const replicas = processes.filter(({ role }) => role === "order");
   const row = replicas.find((replica) => replica.name === name);

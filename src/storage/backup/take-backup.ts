@@ -14,7 +14,10 @@ import type { Contents, Origin } from "./metadata.ts";
 
 /** The replicas to copy from, and what the copy must include. */
 export interface Sources {
-  /** The state after this log entry includes every order acknowledged before `sources` was called. */
+  /**
+   * The log index that the copy must reach. The state at this index includes every order that was acknowledged before
+   * the sources were looked up.
+   */
   readonly atLeast: LogIndex;
   /** The followers, which are tried first. */
   readonly followers: readonly ServiceAddress[];
@@ -25,7 +28,10 @@ export interface Sources {
 export interface TakeBackupOptions {
   readonly origin: Origin;
   readonly output: BackupOutput;
-  /** Looks up the sources. It is called again after each failure, because processes and their ports change. */
+  /**
+   * Looks up the replicas to copy from. It is called again after each failure, because processes and their ports
+   * change.
+   */
   readonly sources: () => Promise<Sources>;
   readonly onEvent: (event: CopyEvent) => void;
   readonly signal: AbortSignal;
@@ -37,22 +43,22 @@ export interface TakeBackupOptions {
 export const backupTimeouts = {
   /** After the followers have sent nothing for this long, the leader is tried too. */
   followersMs: 10_000,
-  /** After no replica has sent anything for this long, the backup fails. */
+  /** The backup fails if no replica has sent anything for this long. */
   allSourcesMs: 60_000,
 } as const;
 
-/** The sources have sent nothing for too long. */
+/** Aborts a copy because the replicas have sent nothing for too long. */
 class SourcesStalled extends Error {
   override readonly name = "SourcesStalled";
 }
 
 /**
- * Resolves once the whole backup is written. Rejects with `OperatingFailure`, the output's own failure, or the
- * signal's reason.
+ * Takes a backup, and resolves once all of it is written. Rejects with `OperatingFailure`, with the error that `output`
+ * throws, or with the abort reason of `signal`.
  */
 export async function takeBackup(options: TakeBackupOptions): Promise<Contents> {
   const { origin, signal, times = backupTimeouts } = options;
-  // Time spent writing does not count as silence of the sources, because the output may be slow.
+  // Measure the replicas' silence from the end of the last write, so that a slow output does not count against them.
   let wroteMs = performance.now();
   const silentMs = (): number => Math.max(0, performance.now() - wroteMs);
   const write = async (bytes: Uint8Array): Promise<void> => {
@@ -61,7 +67,7 @@ export async function takeBackup(options: TakeBackupOptions): Promise<Contents> 
     wroteMs = performance.now();
   };
   const writer = new BackupWriter({ write, restart: (why) => options.output.restart(why) }, origin);
-  /** Whether the rows of every follower failed to match its state's hash. */
+  /** Whether every follower sent rows that did not match its own state hash. */
   let followersDamaged = false;
   while (writer.contents === undefined) {
     signal.throwIfAborted();
@@ -69,7 +75,7 @@ export async function takeBackup(options: TakeBackupOptions): Promise<Contents> 
     if (silentMs() >= times.allSourcesMs) {
       throw new OperatingFailure(
         "unavailable",
-        `${sourceFailures.unavailable}. \`status\` shows their condition.`,
+        `${sourceFailures.unavailable}. \`status\` shows the state of each replica.`,
       );
     }
     const sources = followersDamaged ? [] : followers;
@@ -87,14 +93,17 @@ export async function takeBackup(options: TakeBackupOptions): Promise<Contents> 
       }
       followersDamaged = true;
       const message =
-        "No follower's rows match its state hash (see `check --deep`). The leader is copied instead.";
+        "Every follower's data fails its hash check (see `check --deep`). The backup is taken from the leader instead.";
       options.onEvent({ kind: "warning", message });
     }
   }
   return writer.contents;
 }
 
-/** Resolves when the backup is complete, or when `leftMs()` has run out and the sources should be looked up again. */
+/**
+ * Copies a snapshot from `peers` into the backup. Resolves when the backup is complete, or when the caller should look
+ * up the replicas again, for example because `leftMs()` has reached 0.
+ */
 async function copyFrom(
   peers: readonly ServiceAddress[],
   atLeast: LogIndex,

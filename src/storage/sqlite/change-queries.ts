@@ -1,4 +1,4 @@
-/** Reads the feed of changes from the file. The time per page is bounded. */
+/** Reads pages of the change feed from the SQLite database. The time spent on one page is limited. */
 
 import type Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
@@ -20,13 +20,15 @@ import { journalFinder } from "./search/search-finder.ts";
 import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
 import { rowsFrom, type StateBounds } from "./tables/tables.ts";
 
-/** A page ends after this time, with the changes found so far. */
+/**
+ * The time limit for reading one page of the change feed. After it, the page is returned with the changes found so far.
+ */
 const pageTimeMs = 50;
-/** The number of rows between two checks of the time. */
+/** How many rows are read between two checks of the page's time limit. */
 const rowsPerCheck = 64;
 /**
- * How many positions one page scans for a customer's changes. Indexes skip other customers' rows without checking the
- * time.
+ * How many positions one page may cover when searching for a customer's changes. The time limit alone is not enough,
+ * because it is not checked while the indexes skip other customers' rows.
  */
 const positionsPerSearch = 200_000;
 
@@ -47,7 +49,10 @@ export function changeQueries(
   const journalOf = journalFinder(database);
   const nextOrderNumber = (): number => (orderCount.get() as number | undefined) ?? 0;
 
-  /** The number of the first order after the position. Numbers and positions ascend together, so no index is needed. */
+  /**
+   * The number of the first order after the given position. Order numbers ascend with positions, so a binary search
+   * needs no index on positions.
+   */
   const firstAfter = (position: number, nextOrder: number): number =>
     firstIndexWhere(
       0,
@@ -92,8 +97,8 @@ export function changeQueries(
   }
 
   /**
-   * The position at which a page of a customer's changes ends. The page is measured from the next stored row, because a
-   * restore skips trillions of positions.
+   * The last position that this page searches for a customer's changes. The range is counted from the next stored row,
+   * not from `after`, because a restore skips trillions of positions.
    */
   function searchEnd({ after, through }: ChangesFilter): Position {
     const firstOrder = firstAfter(after, nextOrderNumber());

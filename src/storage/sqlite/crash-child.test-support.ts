@@ -22,7 +22,7 @@ let reported = -1;
 for (let index = store.flushed + 1; ; index++) {
   store.append(logIndex(index), term(1), entries.next().value);
   await store.waitForCapacity();
-  // Let the event loop receive the writer's reports.
+  // Yield to the event loop, so that messages from the store's writer thread are received.
   await new Promise((resolve) => setImmediate(resolve));
   if (store.flushed !== reported) {
     reported = store.flushed;

@@ -9,10 +9,10 @@ import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts
 import type { SqliteStoreOptions } from "./open-sqlite-store.ts";
 import { failsWith, Scratch } from "./scratch.test-support.ts";
 
-/** A disk whose space the test controls, in pages of the file. */
+/** A fake disk that the test can fill and free, by limiting the number of pages in the database file. */
 class Disk {
   readonly #pages = new Int32Array(new SharedArrayBuffer(4));
-  /** The values passed to `onFull`. */
+  /** The values that the store has passed to its `onFull` callback, in order. */
   readonly reported: boolean[] = [];
   #changed = Promise.withResolvers<void>();
 
@@ -49,7 +49,7 @@ describe("the SQLite store on a full disk", () => {
   });
   afterEach(() => scratch.end());
 
-  it("reports the full disk, waits for space, still answers reads, and loses nothing", async () => {
+  it("on a full disk, the store reports it and still answers reads, and writes all buffered rows once space is freed", async () => {
     const store = await scratch.open(disk.options);
     const model = openMemoryStore();
     const entries = sampleRows();
@@ -74,7 +74,7 @@ describe("the SQLite store on a full disk", () => {
     assert.deepEqual(scratch.failures, []);
   });
 
-  it("accepts no more entries once its write buffer is full, until there is space", async () => {
+  it("on a full disk, the store stops accepting entries when its write buffer is full, and resumes once space is freed", async () => {
     const store = await scratch.open(disk.options);
     const model = openMemoryStore();
     const entries = sampleRows();
@@ -96,7 +96,7 @@ describe("the SQLite store on a full disk", () => {
     await assertSameState(store, model);
   });
 
-  it("drops unwritten rows when it is closed, because the log has them", async () => {
+  it("closing the store on a full disk drops the unwritten rows, which the log can replay", async () => {
     const store = await scratch.open(disk.options);
     const entries = sampleRows();
     appendRange(entries, 0, 20, [store]);
@@ -111,7 +111,7 @@ describe("the SQLite store on a full disk", () => {
     assert.deepEqual(scratch.failures, []);
   });
 
-  it("drops unwritten rows if the disk becomes full while the store is being closed", async () => {
+  it("if the disk fills up while the store is closing, the store drops its unwritten rows and still closes", async () => {
     const store = await scratch.open(disk.options);
     const entries = sampleRows();
     appendRange(entries, 0, 20, [store]);
@@ -123,7 +123,7 @@ describe("the SQLite store on a full disk", () => {
     assert.equal((await scratch.open()).flushed, 20);
   });
 
-  it("resumes a state copy when space is freed", async () => {
+  it("a state copy that was paused by a full disk continues when space is freed", async () => {
     const source = openMemoryStore();
     appendRange(sampleRows(), 0, 300, [source]);
     const snapshot = await source.openSnapshot();
@@ -139,7 +139,7 @@ describe("the SQLite store on a full disk", () => {
     assert.deepEqual(await store.digest(), await source.digest());
   });
 
-  it("keeps its write-ahead log within the configured size", async () => {
+  it("SQLite's write-ahead log stays near the configured checkpoint size while the store writes much more than that", async () => {
     const pages = 50;
     const store = await scratch.open({ checkpointPages: pages });
     const entries = sampleRows();

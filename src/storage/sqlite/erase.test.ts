@@ -14,7 +14,7 @@ const scratch = new Scratch();
 beforeEach(() => scratch.begin());
 afterEach(() => scratch.end());
 
-test("an erased customer's texts are nowhere in the files, not even in their unused parts", async () => {
+test("after a customer is erased, their name appears nowhere in the SQLite files, not even in unused space", async () => {
   const store = await scratch.open();
   const shop = openShop();
   let index = 0;
@@ -38,7 +38,7 @@ test("an erased customer's texts are nowhere in the files, not even in their unu
   }
 });
 
-test("no customer text remains in database pages that deleted holds have freed", async () => {
+test("an erased customer's data does not survive in database pages that were freed when their holds were deleted", async () => {
   const store = await scratch.open();
   const shop = new Shop();
   let index = 0;
@@ -70,7 +70,7 @@ test("no customer text remains in database pages that deleted holds have freed",
   assert.ok(!readFileSync(scratch.file).includes(customer));
 });
 
-test("erased metadata and event texts disappear from reads at once, and later from the files", async () => {
+test("an erased customer's metadata and tracking texts disappear from reads at once, and from the SQLite files after the next flush", async () => {
   const store = await scratch.open();
   const shop = new Shop();
   let [index, keys] = [0, 0];

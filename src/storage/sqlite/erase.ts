@@ -1,4 +1,7 @@
-/** Erases customers from the file, as the journal records it (market/changes/erased-rows.ts). */
+/**
+ * Erases customer data from the SQLite database, for each erasure that the journal records
+ * (market/changes/erased-rows.ts).
+ */
 
 import type Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
@@ -24,11 +27,11 @@ const fillerSql = (column: string): string =>
   `replace(hex(zeroblob(length(CAST(${column} AS BLOB)))), '00', 'x')`;
 
 /**
- * Returns a function that erases a customer, and must be called in a transaction. Rows from which a customer was erased
- * before stay as they are.
+ * Returns a function that carries out the customer erasures in some journal rows. It must be called inside a
+ * transaction. Rows whose customer was already erased stay as they are.
  *
- * When rows become shorter, SQLite moves others on the page, and leaves copies of their texts in its unused part. So all
- * texts are first overwritten in place.
+ * Every text is first overwritten in place with filler of the same length. Otherwise copies would survive: when rows
+ * become shorter, SQLite moves other rows within the page, and leaves their old bytes in its unused part.
  */
 export function customerEraser(
   database: Database.Database,
@@ -91,7 +94,10 @@ export function customerEraser(
   };
 }
 
-/** Orders from before an upgrade of the file are found through tables that contain the texts (newest-format.ts). */
+/**
+ * Returns a function that removes an order from the legacy index tables, which contain customers and references as
+ * plain text. They index the orders from before the file's format was upgraded (newest-format.ts).
+ */
 function earlierIndexEraser(database: Database.Database): (order: OrderColumns) => void {
   const isTable = database.prepare(
     "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'customer_orders'",

@@ -1,4 +1,7 @@
-/** A snapshot of a replica's database for another process. It writes nothing, and needs neither the replica nor its log. */
+/**
+ * Lets another process read a snapshot of a replica's database. It writes nothing, and needs neither a running replica
+ * nor its log.
+ */
 
 import { existsSync } from "node:fs";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -10,8 +13,8 @@ import { prepareQueries } from "./queries.ts";
 import { collectState } from "./snapshots.ts";
 
 /**
- * Opens the snapshot. Rejects with `OperatingFailure` if the file is missing, damaged or another replica's, or has no
- * complete state.
+ * Opens a snapshot of the database in `dir`. Rejects with `OperatingFailure` if the file is missing, is damaged,
+ * belongs to another replica, or has no complete state.
  */
 export async function openFileSnapshot(dir: string, identity: Identity): Promise<Snapshot> {
   const file = storeFile(dir);

@@ -8,7 +8,10 @@ import type { ReadThread } from "./store-thread.ts";
 const nobodyElse = Number.POSITIVE_INFINITY;
 const page: OrdersPage = { numbers: [], rows: new Uint8Array(), next: undefined };
 
-/** Threads whose requests end when the test says so. The shared one has the number 0. */
+/**
+ * Fake reader threads, whose requests finish only when the test says so. The store's shared reader thread has the
+ * number 0.
+ */
 class Threads {
   started = 0;
   nowMs = 0;
@@ -35,7 +38,10 @@ class Threads {
     return { call, close: async () => {} } as unknown as ReadThread;
   }
 
-  /** Reads a list that takes `ms`. Returns the number of the thread that read it. */
+  /**
+   * Requests one list of orders, and lets it finish or fail after `ms`. Returns the number of the thread that served
+   * it.
+   */
   async list(ms: number, outcome: "end" | "fail" = "end"): Promise<number | undefined> {
     const read = this.reader.orders({ limit: 1 }, nobodyElse);
     await turn();
@@ -49,7 +55,7 @@ class Threads {
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const unavailable = { code: "unavailable" };
 
-test("lists are read one after another; a bounded number may wait, and further ones are refused at once", async () => {
+test("order lists are read one at a time; up to 32 more requests wait, and further ones are refused at once", async () => {
   const threads = new Threads();
   const { reader } = threads;
   const reads: readonly Promise<OrdersPage>[] = Array.from({ length: 33 }, (_, limit) =>
@@ -67,7 +73,7 @@ test("lists are read one after another; a bounded number may wait, and further o
   assert.equal((await Promise.all(reads)).length, 33);
 });
 
-test("a list whose deadline has passed is not read", async () => {
+test("a queued request for an order list is rejected without being read if its deadline has passed", async () => {
   const threads = new Threads();
   const { reader } = threads;
   const first = reader.orders({ limit: 1 }, 100);
@@ -86,7 +92,7 @@ test("a list whose deadline has passed is not read", async () => {
   );
 });
 
-test("no list waits for a thread to start, and a few short lists start none", async () => {
+test("a dedicated thread for lists starts only after 500 ms of reading, and the shared thread serves lists until it is ready", async () => {
   const threads = new Threads();
   assert.deepEqual([await threads.list(499), threads.started], [0, 0]);
   assert.deepEqual([await threads.list(1), threads.started], [0, 1]);
@@ -95,7 +101,7 @@ test("no list waits for a thread to start, and a few short lists start none", as
   assert.deepEqual([await threads.list(1), threads.started], [1, 1]);
 });
 
-test("when a thread fails, its current list is rejected, and later lists get a new thread", async () => {
+test("when the list thread fails, its current request is rejected, and a new thread is started for later requests", async () => {
   const threads = new Threads();
   await threads.list(500);
   threads.becomeReady();
@@ -105,7 +111,7 @@ test("when a thread fails, its current list is rejected, and later lists get a n
   assert.equal(await threads.list(1), 2);
 });
 
-test("a list that ends after the store was closed starts no thread", async () => {
+test("no list thread is started when a slow list request finishes after the store was closed", async () => {
   const threads = new Threads();
   const read = threads.reader.orders({ limit: 1 }, nobodyElse);
   await turn();

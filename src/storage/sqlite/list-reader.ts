@@ -1,9 +1,9 @@
 /**
- * Reads lists of orders and of changes, or reports, one at a time, in the order of the requests. They get a thread of their own,
- * which runs at a lower priority.
+ * Runs the slow read requests (order lists, pages of the change feed, and reports) one at a time, in order of arrival.
+ * They get a dedicated thread, which runs at a lower priority.
  *
- * On a busy machine, starting a thread takes longer than a request may wait. So the store's reader for single orders answers
- * until that thread is ready.
+ * On a busy machine, starting a thread takes longer than a request may wait. So until that thread is ready, the store's
+ * shared reader thread, which normally reads single orders, serves these requests too.
  */
 
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -13,10 +13,16 @@ import type { OrderFilter, OrdersPage } from "../store/port.ts";
 import type { ReadThread } from "./store-thread.ts";
 import { Turns } from "./turns.ts";
 
-/** A list takes up to 60 ms. With this many lists queued, a request would wait about as long as a front-end's deadline. */
+/**
+ * How many list requests may wait. Each takes up to 60 ms, so the last one waits about as long as a front-end's
+ * deadline allows.
+ */
 const waitingMax = 32;
 
-/** The thread is started once lists have taken this long in total. A few short lists cost less than its start. */
+/**
+ * The dedicated list thread is started once lists have taken this long in total on the shared thread. A few short lists
+ * cost less than starting a thread.
+ */
 const sharedThreadMsMax = 500;
 
 /** Starts a thread and registers a callback for its failure. */
@@ -30,7 +36,7 @@ export class ListReader {
   #isThreadReady = false;
   #sharedMs = 0;
   readonly #turns = new Turns();
-  /** The number of lists that are being read or waiting. */
+  /** The number of list requests that are running or waiting. */
   #count = 0;
   #closed = false;
 
@@ -51,18 +57,23 @@ export class ListReader {
 
   async revenue(bounds: PeriodBounds, deadlineMs: number): Promise<RevenueReport> {
     const report = await this.#inTurn(deadlineMs, (reader) => reader.call("revenue", bounds));
-    if (report === undefined) throw unavailable("earlier orders are still being summed");
+    if (report === undefined)
+      throw unavailable("the report is not ready: the revenue of earlier orders is still being summed");
     return report;
   }
 
-  /** Rejects without reading if `deadlineMs` has passed when the request's turn comes. */
+  /**
+   * Runs `read` after all earlier requests have finished. Rejects without reading if the queue is full, or if
+   * `deadlineMs` has passed by then.
+   */
   async #inTurn<Page>(deadlineMs: number, read: (reader: ReadThread) => Promise<Page>): Promise<Page> {
-    if (this.#count > waitingMax) throw unavailable("too many lists are being read");
+    if (this.#count > waitingMax) throw unavailable("too many list requests are waiting to be read");
     this.#count++;
     const endTurn = await this.#turns.next();
     try {
       if (this.#closed) throw unavailable("the store is closed");
-      if (this.#now() >= deadlineMs) throw unavailable("the deadline for this list has passed");
+      if (this.#now() >= deadlineMs)
+        throw unavailable("the list request timed out while it waited to be read");
       if (this.#thread !== undefined && this.#isThreadReady) return await read(this.#thread);
       const beganMs = this.#now();
       const page = await read(this.#shared);
@@ -75,13 +86,14 @@ export class ListReader {
     }
   }
 
-  /** A failed thread is replaced after the next request. */
+  /** Starts the dedicated list thread. If that thread fails, a new one is started after the next request. */
   #startThread(): ReadThread {
     const thread = this.#start(() => {
       this.#thread = undefined;
       this.#isThreadReady = false;
     });
-    // The thread answers this empty query when it has loaded its code and opened the file.
+    // Send an empty query to learn when the thread is ready: it answers once it has loaded its code and opened the
+    // database.
     thread.call("ordersNumbered", []).then(
       () => {
         this.#isThreadReady = this.#thread === thread;
@@ -91,7 +103,7 @@ export class ListReader {
     return thread;
   }
 
-  /** The current list is read to its end; those that wait are rejected. */
+  /** Closes the dedicated list thread. A request that is running finishes first; waiting requests are rejected. */
   async close(): Promise<void> {
     this.#closed = true;
     await this.#thread?.close();

@@ -1,7 +1,7 @@
 /**
- * Loads the state from the file, with checks that are cheap: the tables must match the counters, and a market must
- * be restorable from the state. A failed check means damage, found before the replica relies on the data. Only a
- * digest checks every row.
+ * Loads the market's state from the database, with cheap consistency checks: the tables must match the counters, and a
+ * `Market` must be constructible from the state. A failed check reveals damage before the replica relies on the data.
+ * Only computing the store's digest checks every row.
  */
 
 import type Database from "better-sqlite3";
@@ -26,22 +26,29 @@ import {
   type StateColumns,
 } from "./tables/tables.ts";
 
-/** Reading this many items takes a few milliseconds. */
+/** How many items are loaded per call. Reading this many takes a few milliseconds. */
 const itemsPerRange = 5_000;
 
 /** Loads the state, and must be called in a transaction. Throws any kind of error if the tables are inconsistent. */
 export function loadState(database: Database.Database): LoadedState {
   const loaded = readLoadedState(database);
-  // Asserts everything that a market relies on, such as names, ids, counts and the sessions of answers.
+  // Build the market only to validate the state: `restoreMarket` checks names, ids, counts, and the sessions that
+  // stored replies belong to.
   if (loaded.state !== undefined) restoreMarket(loaded.state);
   return loaded;
 }
 
-/** Loads the state without its items. The caller adds them, and must check that a market can be restored. */
+/**
+ * Loads the market's state except for its items. The caller must add them, and validate the result with
+ * `restoreMarket`.
+ */
 export const loadWithoutItems = (database: Database.Database): LoadedState =>
   readLoadedState(database, itemsTable);
 
-/** The next items, as a range (row-ranges.ts): bytes pass between threads much faster than objects. */
+/**
+ * Reads the next batch of items with ids above `after`. They are returned encoded (row-ranges.ts), because bytes pass
+ * between threads much faster than objects.
+ */
 export function itemsAfter(database: Database.Database, after: number): Uint8Array {
   const rows = readTable(database, itemsTable, { after, limit: itemsPerRange });
   return encodeRange(rows, itemsTable.row.write, Number.POSITIVE_INFINITY);
@@ -76,7 +83,10 @@ function readMarket(
   return state;
 }
 
-/** During a copy, append-only tables may have more rows than the state covers, but never fewer. */
+/**
+ * Asserts that the append-only tables end where the state's counters say. During a state copy, they may have more rows
+ * than that, but never fewer.
+ */
 function assertTotals(
   database: Database.Database,
   { nextOrder: next, position }: StateBounds,

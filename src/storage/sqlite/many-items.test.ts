@@ -18,7 +18,7 @@ Object.assign(threadLimits, { maxOldGenerationSizeMb: 32 });
 const count = 60_000;
 const longText = "ä".repeat(120);
 
-/** The sample's first entry with many more items. */
+/** The rows of the sample market's first log entry, extended to 60,000 items. */
 function bootstrapRows(): RowChanges {
   const rows = sampleRows().next().value;
   const hash = new HashSum(rows.counters.hash);
@@ -48,7 +48,7 @@ describe("a store with very many items", () => {
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
 
-  it("can receive a state copy, be reopened, be checked, and serve a copy", async () => {
+  it("a store with 60,000 items stays within its threads' memory limits while it is copied into, reopened, checked and copied from", async () => {
     const source = openMemoryStore();
     source.append(logIndex(1), term(1), bootstrapRows());
     const copied = await scratch.open();

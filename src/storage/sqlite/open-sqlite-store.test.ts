@@ -4,14 +4,15 @@ import { test } from "node:test";
 import type { Worker } from "node:worker_threads";
 import { failsWith, Scratch } from "./scratch.test-support.ts";
 
-test("a store is not opened if the writer's thread ends while the reader checks the file", async (t) => {
+test("opening the store fails if the writer thread exits while the reader thread is still checking the file", async (t) => {
   const scratch = new Scratch();
   scratch.begin();
   t.after(() => scratch.end());
   const threads: Worker[] = [];
   const started = (thread: Worker): void => {
     if (threads.push(thread) !== 2) return;
-    // The writer's priority is low, so the reader might finish before the writer has ended.
+    // Hold back the reader thread's messages until the writer thread has ended. The writer has a low priority, so the
+    // reader might otherwise finish first.
     const ended = Promise.resolve(threads[0]?.terminate());
     const emit = thread.emit.bind(thread);
     t.mock.method(thread, "emit", (event: string, ...values: unknown[]) => {

@@ -26,11 +26,11 @@ export { endRefilling, setStoreAside } from "./file/damage.ts";
 
 export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "pagesMax"> {
   readonly identity: Identity;
-  /** The cluster is being created: a file that already has a state, or is damaged, is refused. */
+  /** Whether the cluster is being created. If so, a database that is damaged or already has a state is refused. */
   readonly create: boolean;
   /**
-   * Called if the file is damaged, to ask whether the log or a peer can refill it. If not, the file is marked and left
-   * in place, and `StoreDamage` is thrown.
+   * Called if the database is damaged, to ask whether the log or a peer can refill it. If not, the database gets a
+   * damage mark but stays in place, and `StoreDamage` is thrown.
    */
   readonly canRefill?: () => Promise<boolean>;
   /**
@@ -40,7 +40,7 @@ export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "p
    * recover.
    */
   readonly checkpointPages?: number;
-  /** The delay between retries on a full disk. The default is 250. */
+  /** The delay in milliseconds between retries of a write on a full disk. The default is 250. */
   readonly retryMs?: number;
 }
 
@@ -53,8 +53,8 @@ export interface LoadedStore {
 
 export interface OpenedStore extends LoadedStore {
   /**
-   * The damaged file that was quarantined, by this process or an earlier one. The store is then being refilled. Set on
-   * every start until `endRefilling` is called.
+   * The damaged database that this process or an earlier one quarantined, which means that the store is being refilled.
+   * It is set at every start until `endRefilling` is called.
    */
   readonly setAside: QuarantinedFile | undefined;
 }
@@ -127,8 +127,8 @@ async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promi
 }
 
 /**
- * Adds the items to `state`; nothing writes them meanwhile. Restoring asserts everything that a market relies on, so
- * its errors mean that the file is damaged.
+ * Builds the market from `state` and the items that it reads from the database; nothing writes them meanwhile.
+ * `restoreMarket` validates the whole state, so an error from it means that the file is damaged.
  */
 async function readMarket(file: string, reader: ReadThread, state: MarketState): Promise<Market> {
   const items: ItemRow[] = [];

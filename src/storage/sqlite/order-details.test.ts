@@ -17,7 +17,7 @@ const scratch = new Scratch();
 beforeEach(() => scratch.begin());
 afterEach(() => scratch.end());
 
-test("both stores keep an order's details, refunds, events and committed units", async () => {
+test("the SQLite and memory stores both return an order's adjustments, metadata, returns and refunds, before and after a flush", async () => {
   const [store, model] = [await scratch.open(), openMemoryStore()];
   const shop = new Shop();
   const { market } = shop;

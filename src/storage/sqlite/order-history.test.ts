@@ -13,7 +13,7 @@ const data = new Scratch();
 beforeEach(() => data.begin());
 afterEach(() => data.end());
 
-test("countOrders counts the orders before each time, using the most advanced replica", async () => {
+test("countOrders counts the orders placed before each given time, in the database of the most advanced replica", async () => {
   const orders: OrderState[] = [];
   for (const [replica, entries] of [1, 90, 20].entries()) {
     const dir = join(data.dir, `order-${replica + 1}`);
@@ -41,6 +41,6 @@ test("countOrders counts the orders before each time, using the most advanced re
   assert.equal(history.at(-1)?.orders, orders.length);
 });
 
-test("countOrders returns undefined without a database", () => {
+test("countOrders returns undefined if the data directory has no replica database", () => {
   assert.equal(countOrders(data.dir, [[0, 9_999]]), undefined);
 });

@@ -1,6 +1,7 @@
 /**
- * How many orders a market had at certain times, from the database of one of its replicas. Order times ascend with
- * order numbers, apart from small differences between the clocks of leaders, so each count takes one binary search.
+ * Counts how many orders a market had at given times, using the database of one of its replicas. Order times ascend
+ * with order numbers, apart from small differences between the clocks of leaders, so each count takes one binary
+ * search.
  */
 
 import { readdirSync } from "node:fs";
@@ -30,7 +31,7 @@ function viewOf(directory: string): ReadOnlyView | undefined {
   }
 }
 
-/** The state of the most advanced replica that has files in this data directory. */
+/** Opens the database of the most advanced replica in this data directory, for reading. */
 function newestView(data: string): ReadOnlyView | undefined {
   const replicas = readdirSync(data).filter((name) => /^order-\d+$/.test(name));
   const views = replicas.map((name) => viewOf(join(data, name))).filter((view) => view !== undefined);
@@ -39,13 +40,14 @@ function newestView(data: string): ReadOnlyView | undefined {
   return newest;
 }
 
-/** Counts the orders placed before `at`, of which there are at least `from`. */
+/** Counts the orders placed before the time `at`. The caller knows that there are at least `from` of them. */
 function countAt(view: ReadOnlyView, at: number, from: number): OrderCount {
   const isLater = (number: number): boolean => {
     const order = number < view.nextOrder ? view.orderFrom(orderNumber(number)) : undefined;
     return order === undefined || order.at >= at;
   };
-  // Most times are near the one before, so the search begins there.
+  // Each requested time is usually close to the previous one, so search outwards from the previous count, in doubling
+  // steps.
   let low = from;
   let step = 1;
   while (!isLater(low + step - 1)) {
@@ -59,7 +61,7 @@ function countAt(view: ReadOnlyView, at: number, from: number): OrderCount {
 
 /**
  * Counts the orders placed before each given time. Each list of times must ascend. Returns `undefined` if no replica
- * has a database that can be read, as with the published protocol.
+ * has a database that can be read, as when the market runs the published course protocol.
  */
 export function countOrders(
   data: string,

@@ -7,19 +7,19 @@ import { openForReading } from "./file/database.ts";
 import { orderQueries } from "./order-queries.ts";
 import { Scratch } from "./scratch.test-support.ts";
 
-describe("a page of orders that takes too long", () => {
+describe("reading a page of orders that exceeds its time limit", () => {
   const scratch = new Scratch();
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
 
-  it("ends early, and a reader that continues from there finds each order exactly once", async () => {
+  it("a page of orders ends early at its time limit, and following the pages still finds each order exactly once", async () => {
     const [store, model] = [await scratch.open(), openMemoryStore()];
     appendRange(sampleRows(), 0, 300, [store, model]);
     await store.flush();
     const database = openForReading(scratch.file);
     let nowMs = 0;
     let pages = 0;
-    // The clock advances by a second at each reading.
+    // A fake clock that advances by a second whenever it is read, so that every page runs out of time.
     const { byFilter } = orderQueries(database, () => {
       nowMs += 1_000;
       return nowMs;

@@ -1,6 +1,6 @@
 /**
- * Finds orders by number or by filter. The time per page is bounded, however many orders there are. A page may end
- * before anything is found, and says how far the search came.
+ * Finds orders by number or by filter. The time spent on one page of results is limited, however many orders there are.
+ * So a page may be empty although more orders match; it says where to continue the search.
  */
 
 import type Database from "better-sqlite3";
@@ -19,8 +19,8 @@ import { joinDetails, type OrderStateColumns, stateFromColumns } from "./tables/
 import { changesFinder } from "./tables/tables.ts";
 
 /**
- * Reads the next item's id together with each order, so that both belong to the same state. Omitted during a copy,
- * when orders may be newer than the items.
+ * Selects orders together with the market's next unused item id, so that their item ids can be checked against the same
+ * state. That id is NULL during a state copy, when orders may be newer than the items.
  */
 const orderStatesSql = `SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states ${joinDetails}`;
 
@@ -28,7 +28,10 @@ interface CheckedColumns extends OrderStateColumns {
   readonly next_item: number | null;
 }
 
-/** An order that refers to a non-existent item is damage. Whoever cancels the order relies on its items. */
+/**
+ * Decodes an order, and throws if it refers to an item that does not exist. That is damage, and commands such as a
+ * cancellation rely on the order's items.
+ */
 function checkedState(row: CheckedColumns, withChanges: (state: OrderState) => OrderState): OrderState {
   const state = withChanges(stateFromColumns(row));
   const next = row.next_item ?? Number.POSITIVE_INFINITY;
@@ -46,11 +49,11 @@ export interface OrderQueries {
   byFilter(filter: OrderFilter): OrdersPage;
 }
 
-/** A page ends after this time, with the orders found so far. */
+/** The time limit for reading one page of orders. After it, the page is returned with the orders found so far. */
 const pageTimeMs = 50;
 /**
- * The minimum number of steps between two checks of the time, so that a page makes progress even on a busy
- * processor.
+ * How many order numbers are examined between two checks of the page's time limit. So every page makes some progress,
+ * even on a busy processor.
  */
 const stepsMin = 64;
 
@@ -60,7 +63,8 @@ export function orderQueries(
 ): OrderQueries {
   const one = database.prepare(`${orderStatesSql} WHERE number = +?`);
   const newest = database.prepare(`${orderStatesSql} WHERE number > +? AND number < +? ORDER BY number DESC`);
-  // A single statement, so that it sees one state: the order may have been written since the first look-up.
+  // Finds out whether an order that should exist is missing. This is one statement, so that it sees one state: the
+  // order may have been written since the first look-up.
   const missingOrder = database.prepare(
     "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number) " +
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
@@ -71,7 +75,10 @@ export function orderQueries(
   const rangesOf = periodRanges(database);
   const withChanges = changesFinder(database);
 
-  /** Unless a restore has skipped its number, a missing order is damage, and must not be reported as "no such order". */
+  /**
+   * Reads one order. Throws if an order that should exist is missing, because that is damage, and must not be reported
+   * as "no such order". Numbers that a restore skipped are exempt.
+   */
   const byNumber = (number: number): OrderState | undefined => {
     const row = one.get(number) as CheckedColumns | undefined;
     if (row !== undefined) return checkedState(row, withChanges);
@@ -79,7 +86,7 @@ export function orderQueries(
     return undefined;
   };
 
-  /** For each condition, the orders that may match it. */
+  /** For each indexed condition of the filter, a descending list of the order numbers that may match it. */
   const conditionLists = ({
     item,
     uses,
@@ -103,10 +110,14 @@ export function orderQueries(
     return found;
   };
 
-  /** The order numbers examined, newest first, with the order itself if it may match. */
+  /**
+   * Yields each order number that the search examines, newest first, together with the order if it may match the
+   * filter.
+   */
   function* candidates(filter: OrderFilter): Iterable<{ number: number; state: OrderState | undefined }> {
     for (const { after, before } of rangesOf(filter)) {
-      // An empty range counts as a step too, so that a page also ends after many empty ranges.
+      // Yield one step even for a range without orders, so that the time limit is also checked during many empty
+      // ranges.
       if (before < Number.MAX_SAFE_INTEGER && before > 0) yield { number: before - 1, state: undefined };
       yield* candidatesBetween(filter, after, before);
     }

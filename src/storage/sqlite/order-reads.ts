@@ -10,7 +10,7 @@ import { joinPages, withBufferedChanges, withBufferedChangesOf } from "../store/
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
 import type { WriteBuffer } from "./write-buffer.ts";
 
-/** Reads a page from the file. */
+/** Reads a page of orders from the SQLite database. */
 type ReadPage = (filter: OrderFilter) => Promise<OrdersPage>;
 
 /** Reads the orders with these numbers from the file. */

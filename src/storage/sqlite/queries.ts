@@ -1,4 +1,4 @@
-/** The functions of a reader's thread, with their statements prepared once. */
+/** The queries that a reader thread of the SQLite store can run. Their SQL statements are prepared once. */
 
 import type Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
@@ -33,10 +33,12 @@ import {
 
 export type Queries = ReturnType<typeof prepareQueries>;
 
-/** Rows per message. Receiving them takes some milliseconds. */
+/**
+ * How many rows of a snapshot are sent between threads in one message. Receiving that many takes a few milliseconds.
+ */
 const rowsPerMessage = 2_000;
 
-/** Some rows of a table that a feature declares. */
+/** One message's share of a snapshot: some rows of one of the state's tables, such as the items. */
 export type SnapshotPart = readonly [table: string, rows: readonly unknown[]];
 
 function* partsOf(state: MarketState): Generator<SnapshotPart, undefined> {
@@ -73,14 +75,14 @@ export function prepareQueries(database: Database.Database) {
     digest: () => digest(database),
 
     /**
-     * Open a snapshot of the current state. It must be the first call to a thread of its own, which then executes only
-     * the functions below. The described tables are not returned: receiving a million items at once would block the event
-     * loop for seconds.
+     * Opens a snapshot of the current state. It must be the first call to a dedicated thread, which afterwards runs
+     * only `snapshotPart` and `snapshotRows`. The result omits the rows of the state's tables, which `snapshotPart`
+     * returns in parts: receiving a million items at once would block the event loop for seconds.
      *
-     * Everything except the append-only tables is read at once. For those, the counters tell which rows belong to the
-     * state. They only change if a customer is erased, which ends the snapshot. Such rows are never deleted while the
-     * snapshot is open: a copy into this store removes only rows that it added itself, and if the file is quarantined,
-     * this connection keeps the old one open.
+     * Everything except the append-only tables is read at once. For those tables, the state's counters tell which rows
+     * belong to the snapshot. Such rows change only if a customer is erased, which ends the snapshot. They are never
+     * deleted while the snapshot is open: a state copy into this store removes only rows that it added itself, and if
+     * the file is quarantined, this connection keeps the old file open.
      */
     openSnapshot() {
       erasures = countErasures.get();
@@ -92,7 +94,10 @@ export function prepareQueries(database: Database.Database) {
       return { index, term, state: { definition, counters, sessionAnswers } };
     },
 
-    /** The next rows of the snapshot's described tables; `undefined` if there are no more. */
+    /**
+     * Returns the next rows of the snapshot's tables, other than the append-only ones, or `undefined` if there are no
+     * more.
+     */
     snapshotPart: (): SnapshotPart | undefined => unsent?.next().value,
 
     /** Reads a range of the snapshot's rows (see `Snapshot` in port.ts). */
@@ -116,11 +121,12 @@ function noStateFailure(copying: boolean): OperatingFailure {
 }
 
 /**
- * `keys` has 16 bytes per key, as in the table. Returns only the keys that were found, with their index in `keys`. Most
- * keys are new.
+ * Returns a function that looks up the stored replies for idempotency keys, which are concatenated in `keys` at 16
+ * bytes each. Most keys are new, so the result lists only those that were found, each with its index in `keys`.
  */
 function answersQuery(database: Database.Database) {
-  // The first condition uses the index. The second distinguishes keys with the same first bytes.
+  // The condition on the key's first four bytes uses the index. The condition on the whole key separates keys that
+  // share those bytes.
   const select = database.prepare(
     "SELECT * FROM answers LEFT JOIN batches USING (position) " +
       "WHERE substr(key, 1, 4) = +? AND key = +? ORDER BY position DESC LIMIT 1",
@@ -137,7 +143,10 @@ function answersQuery(database: Database.Database) {
   };
 }
 
-/** Reads the idempotency keys of the answers after a position, in batches that take a few milliseconds. */
+/**
+ * Returns a function that reads the idempotency keys of the replies stored after a position, in batches that take a few
+ * milliseconds each.
+ */
 function keysQuery(database: Database.Database) {
   const select = database.prepare(
     "SELECT unhex(group_concat(hex(key), '')) AS keys, max(position) AS last, max(length(key) <> 16) AS isDamaged " +
@@ -153,7 +162,10 @@ function keysQuery(database: Database.Database) {
   };
 }
 
-/** Reads in ranges, like a snapshot, so that no transaction stays open. It takes minutes for millions of orders. */
+/**
+ * Recomputes the state hash from all rows, which takes minutes for millions of orders. The rows are read in ranges, so
+ * that no transaction stays open. Starts over if a customer is erased meanwhile.
+ */
 function digest(database: Database.Database, attempts = 3): Digest {
   const countErasures = database.prepare("SELECT count(*) FROM erasures").pluck();
   const erasures = countErasures.get();

@@ -22,7 +22,7 @@ describe("a read-only view of a replica's database", () => {
     return seen;
   }
 
-  it("shows one state, whatever is written meanwhile", async () => {
+  it("a read-only view keeps showing the state at which it was opened, while the replica writes more orders", async () => {
     const store = await scratch.open();
     const entries = sampleRows();
     appendRange(entries, 0, 20, [store]);
@@ -38,32 +38,35 @@ describe("a read-only view of a replica's database", () => {
     assert.ok(numbers(Number.MAX_SAFE_INTEGER).length > seen.length);
   });
 
-  longTest("may stay open for long without making the write-ahead log grow", async () => {
-    const store = await scratch.open({ checkpointPages: 20 });
-    const entries = sampleRows();
-    appendRange(entries, 0, 100, [store]);
-    await store.flush();
-    const view = openReadOnlyView(scratch.dir);
-    assert.ok(view !== undefined);
-    const seen: OrderState[] = [];
-    for (const state of view.orders(view.position)) {
-      seen.push(state);
-      if (seen.length !== 10) continue;
-      for (let at = 100; at < 400; at += 10) {
-        appendRange(entries, at, at + 10, [store]);
-        await store.flush();
+  longTest(
+    "keeping a read-only view open during many writes does not make SQLite's write-ahead log grow",
+    async () => {
+      const store = await scratch.open({ checkpointPages: 20 });
+      const entries = sampleRows();
+      appendRange(entries, 0, 100, [store]);
+      await store.flush();
+      const view = openReadOnlyView(scratch.dir);
+      assert.ok(view !== undefined);
+      const seen: OrderState[] = [];
+      for (const state of view.orders(view.position)) {
+        seen.push(state);
+        if (seen.length !== 10) continue;
+        for (let at = 100; at < 400; at += 10) {
+          appendRange(entries, at, at + 10, [store]);
+          await store.flush();
+        }
+        const { size } = statSync(`${scratch.file}-wal`);
+        assert.ok(size < 100 * 4_096, `the write-ahead log has ${size} bytes`);
       }
-      const { size } = statSync(`${scratch.file}-wal`);
-      assert.ok(size < 100 * 4_096, `the write-ahead log has ${size} bytes`);
-    }
-    assert.deepEqual(
-      seen.map(({ order }) => order.number),
-      Array.from({ length: view.nextOrder }, (_, i) => i),
-    );
-    view.close();
-  });
+      assert.deepEqual(
+        seen.map(({ order }) => order.number),
+        Array.from({ length: view.nextOrder }, (_, i) => i),
+      );
+      view.close();
+    },
+  );
 
-  it("shows the orders up to a position, in their order", async () => {
+  it("a read-only view lists exactly the orders up to a given position, in ascending order of number", async () => {
     await fill(scratch, 30);
     const all = numbers(Number.MAX_SAFE_INTEGER);
     assert.deepEqual(
@@ -78,26 +81,29 @@ describe("a read-only view of a replica's database", () => {
     assert.deepEqual(numbers(tenth.position - 1), all.slice(0, 10));
   });
 
-  longTest("shows a cancelled order in its state at each position", async () => {
-    await fill(scratch, 60);
-    const view = openReadOnlyView(scratch.dir);
-    assert.ok(view !== undefined);
-    const cancelled = [...view.orders(view.position)].filter(
-      ({ cancellation }) => cancellation !== undefined,
-    );
-    assert.ok(cancelled.length > 3);
-    for (const { order, cancellation } of cancelled) {
-      assert.ok(cancellation !== undefined);
-      const before = position(cancellation.position - 1);
-      const stood: OrderState | undefined = [...view.orders(before)].find(
-        (state) => state.order.number === order.number,
+  longTest(
+    "a read-only view shows a cancelled order as not cancelled at a position before its cancellation",
+    async () => {
+      await fill(scratch, 60);
+      const view = openReadOnlyView(scratch.dir);
+      assert.ok(view !== undefined);
+      const cancelled = [...view.orders(view.position)].filter(
+        ({ cancellation }) => cancellation !== undefined,
       );
-      assert.deepEqual(stood, { order, cancellation: undefined });
-    }
-    view.close();
-  });
+      assert.ok(cancelled.length > 3);
+      for (const { order, cancellation } of cancelled) {
+        assert.ok(cancellation !== undefined);
+        const before = position(cancellation.position - 1);
+        const stood: OrderState | undefined = [...view.orders(before)].find(
+          (state) => state.order.number === order.number,
+        );
+        assert.deepEqual(stood, { order, cancellation: undefined });
+      }
+      view.close();
+    },
+  );
 
-  it("is undefined if there is no state yet, and refuses a file that is not a database", async () => {
+  it("openReadOnlyView returns undefined if there is no state yet, and throws if the file is not a database", async () => {
     assert.equal(openReadOnlyView(scratch.dir), undefined);
     await (await scratch.open()).close();
     assert.equal(openReadOnlyView(scratch.dir), undefined);
@@ -105,12 +111,13 @@ describe("a read-only view of a replica's database", () => {
     assert.throws(() => openReadOnlyView(scratch.dir), refused(/damaged/));
   });
 
-  it("closes a database that it cannot read", async () => {
+  it("openReadOnlyView closes its SQLite connection when it fails to read the database", async () => {
     await fill(scratch, 5);
     const database = new Database(scratch.file, { timeout: 0 });
     database.exec("UPDATE state SET hashes = '['");
     assert.throws(() => openReadOnlyView(scratch.dir), refused(/cannot be read/));
-    // Only the last open connection can change the journal mode.
+    // This proves that the view closed its connection: the journal mode can be changed only while no other connection
+    // is open.
     assert.equal(database.pragma("journal_mode = DELETE", { simple: true }), "delete");
     database.close();
   });

@@ -24,7 +24,10 @@ export interface ReadOnlyView {
   readonly nextOrder: OrderNumber;
   readonly skippedOrders: readonly SkippedRange[];
   readonly definition: MarketDefinition;
-  /** Another replica's state is being copied, so there may be more orders than the state covers. */
+  /**
+   * Whether another replica's state is being copied into this database. If so, it may have more orders than `nextOrder`
+   * says.
+   */
   readonly copying: boolean;
   /** The current skus, keyed by item id. */
   readonly skus: ReadonlyMap<ItemId, string>;
@@ -37,16 +40,24 @@ export interface ReadOnlyView {
    * `position`.
    */
   orders(through: Position): Iterable<OrderState>;
-  /** The first order with this number or a higher one, without its content. `undefined`: there is none. */
+  /**
+   * The number, position and time of the first order with this number or a higher one, or `undefined` if there is none.
+   */
   orderFrom(number: OrderNumber): PlacedOrder | undefined;
-  /** The time of the change at this position, in Unix milliseconds. `undefined`: the feed has no change there. */
+  /**
+   * The time of the change at this position, in Unix milliseconds, or `undefined` if the change feed has nothing at
+   * that position.
+   */
   timeAt(position: number): number | undefined;
   close(): void;
 }
 
 export type PlacedOrder = Pick<OrderState["order"], "number" | "position" | "at">;
 
-/** Returns `undefined` if there is no state yet. Throws `OperatingFailure` if the file cannot be read. */
+/**
+ * Opens a read-only view of the replica's database in `dir`. Returns `undefined` if it has no state yet. Throws
+ * `OperatingFailure` if the file cannot be read.
+ */
 export function openReadOnlyView(dir: string): ReadOnlyView | undefined {
   const file = storeFile(dir);
   if (!existsSync(file)) return undefined;

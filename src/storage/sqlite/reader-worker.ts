@@ -1,4 +1,6 @@
-/** The reader's thread. It answers queries from committed rows and never blocks the writer. */
+/**
+ * The SQLite store's reader thread. It answers queries from committed transactions, and never blocks the writer thread.
+ */
 import { parentPort, workerData } from "node:worker_threads";
 import { present } from "../../lib/assert.ts";
 import type { OperatingFailure } from "../../lib/failure.ts";
@@ -12,13 +14,13 @@ import { prepareQueries, type Queries } from "./queries.ts";
 
 export interface ReaderOptions {
   readonly file: string;
-  /** Run at a lower priority, because no call to this thread is urgent. */
+  /** Whether the thread runs at a lower priority, because none of its queries is urgent. */
   readonly inBackground?: boolean;
 }
 
 /**
- * List queries may run in the thread that the replica depends on (list-reader.ts). So their errors end the thread only
- * if the file is damaged.
+ * The queries whose errors only reject the call, unless the database is damaged. They must not end the thread, because
+ * they may run in the shared reader thread that the replica depends on (list-reader.ts).
  */
 const listQueries: readonly string[] = ["orders", "changes", "revenue"] satisfies (keyof Queries)[];
 

@@ -8,8 +8,8 @@ import { endRefilling, setStoreAside } from "./open-sqlite-store.ts";
 import { fill, Scratch } from "./scratch.test-support.ts";
 
 /**
- * Call `run` like a process that is killed after `calls` file operations: later ones have no effect. Returns
- * whether it was killed.
+ * Calls `run` as if the process were killed after `calls` file operations: any later operation throws, and has no
+ * effect. Returns whether that happened.
  */
 function endsAfter(calls: number, run: () => void): boolean {
   let left = calls;
@@ -41,7 +41,7 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
   const mark = (): string => `${scratch.file}.damaged`;
   const note = (): string => `${scratch.file}.refilling`;
 
-  it("is reported at every start until its replacement is refilled", async () => {
+  it("a quarantined database is reported at every start, until its replacement has been refilled", async () => {
     writeFileSync(scratch.file, "not a database");
     const first = await scratch.openAnyhow();
     await first.store.close();
@@ -53,7 +53,7 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
   });
 
   longTest(
-    "keeps all its files under one name and is reported, even if the process is killed during the quarantine",
+    "a quarantine that is killed at any step is completed at the next start, with all files under one name",
     async () => {
       const lying = { "": "not a database", "-wal": "frames", "-shm": "an index" };
       for (let calls = 0; ; calls++) {
@@ -61,7 +61,8 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
         const ended = endsAfter(calls, () => setStoreAside(scratch.dir));
         const { store, setAside } = await scratch.openAnyhow();
         const what = `${calls} calls`;
-        // If it is killed before the first operation, the request is lost; but the damage is found again.
+        // A kill before the first file operation loses the request to quarantine. The next start then finds the damage
+        // by itself.
         assert.match(setAside?.reason ?? "", calls === 0 ? /not an SQLite database/ : /by request/, what);
         assert.equal(setAside?.file, `${scratch.file}.set-aside-1`, what);
         for (const [suffix, content] of Object.entries(lying)) {
@@ -79,24 +80,35 @@ describe("an SQLite store that was quarantined and is not refilled yet", () => {
     },
   );
 
-  longTest("is quarantined even if the disk has no space for the refill note", async () => {
+  longTest("a damaged database is quarantined even if the refill note cannot be written", async () => {
     writeFileSync(scratch.file, "not a database");
     mkdirSync(note());
     assert.equal((await scratch.openAnyhow()).setAside?.file, `${scratch.file}.set-aside-1`);
   });
 
-  longTest("is still reported if its refill note is unreadable, and does not prevent a start", async () => {
-    await fill(scratch, 5);
-    const garbage = ["", "{", "null", "7", "[]", '{"reason":1}', '{"reason":"bad","name":"../../elsewhere"}'];
-    for (const content of [...garbage, Buffer.alloc(4_096, 0xff)]) {
-      writeFileSync(note(), content);
-      const { reason = "", file } = readRefillNote(scratch.dir) ?? {};
-      assert.match(reason, /orders\.sqlite\.refilling exists, but cannot be read/);
-      assert.equal(file, undefined);
-    }
-    const { store, setAside } = await scratch.openAnyhow();
-    assert.deepEqual([setAside, store.flushed], [readRefillNote(scratch.dir), 5]);
-    endRefilling(scratch.dir);
-    assert.ok(!existsSync(note()));
-  });
+  longTest(
+    "an unreadable refill note is reported as such, and does not prevent the store from opening",
+    async () => {
+      await fill(scratch, 5);
+      const garbage = [
+        "",
+        "{",
+        "null",
+        "7",
+        "[]",
+        '{"reason":1}',
+        '{"reason":"bad","name":"../../elsewhere"}',
+      ];
+      for (const content of [...garbage, Buffer.alloc(4_096, 0xff)]) {
+        writeFileSync(note(), content);
+        const { reason = "", file } = readRefillNote(scratch.dir) ?? {};
+        assert.match(reason, /orders\.sqlite\.refilling exists, but cannot be read/);
+        assert.equal(file, undefined);
+      }
+      const { store, setAside } = await scratch.openAnyhow();
+      assert.deepEqual([setAside, store.flushed], [readRefillNote(scratch.dir), 5]);
+      endRefilling(scratch.dir);
+      assert.ok(!existsSync(note()));
+    },
+  );
 });

@@ -1,4 +1,4 @@
-/** Directories and stores for a test, removed after it. */
+/** Gives a test a temporary directory and SQLite stores in it, and removes them afterwards. */
 import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -48,12 +48,12 @@ export class Scratch {
 }
 
 /**
- * Cached database files, keyed by their number of sample entries. Each is made once, because starting the threads of a
- * store takes long.
+ * A cache of database files, keyed by the number of sample entries in them. Each is built only once, because starting a
+ * store's threads is slow.
  */
 const filledFiles = new Map<number, Buffer>();
 
-/** Leave a closed store with this many sample entries. */
+/** Creates a closed database with this many sample log entries in the scratch directory. */
 export async function fill(scratch: Scratch, entryCount: number): Promise<void> {
   const filled = filledFiles.get(entryCount);
   if (filled !== undefined) {

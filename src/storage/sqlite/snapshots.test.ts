@@ -12,7 +12,7 @@ describe("snapshots of the SQLite store", () => {
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
 
-  it("are limited to two; a third is refused until one is closed", async () => {
+  it("a store allows two open snapshots, and refuses a third until one is closed", async () => {
     const store = await scratch.open();
     appendRange(sampleRows(), 0, 10, [store]);
     const [first] = await Promise.all([store.openSnapshot(), store.openSnapshot()]);
@@ -24,7 +24,7 @@ describe("snapshots of the SQLite store", () => {
     assert.equal(third.index, 10);
   });
 
-  it("do not count towards the limit if they could not be opened", async () => {
+  it("a snapshot that fails to open does not count towards the limit of two open snapshots", async () => {
     const store = await scratch.open();
     for (let i = 0; i < 3; i++)
       await assert.rejects(store.openSnapshot(), failsWith("unavailable", /is empty/));
@@ -33,11 +33,11 @@ describe("snapshots of the SQLite store", () => {
     assert.equal(scratch.failures.length, 0);
   });
 
-  it("are closed in favour of others after they have been idle, and only then", async (t) => {
+  it("at the limit of open snapshots, a new one replaces an old one only if that has been idle long enough", async (t) => {
     const store = await scratch.open({ snapshotIdleMs: 200 });
     appendRange(sampleRows(), 0, 10, [store]);
     await store.flush();
-    // Start at an integer: with a fraction, rounding could make a difference of 200 ms slightly smaller.
+    // Start the fake clock at an integer: with a fraction, rounding could make a difference of 200 ms slightly smaller.
     let nowMs = Math.ceil(performance.now());
     t.mock.method(performance, "now", () => nowMs);
     const [asked, left] = [await store.openSnapshot(), await store.openSnapshot()];
@@ -55,7 +55,7 @@ describe("snapshots of the SQLite store", () => {
     await third.rows("orders", 0, 100);
   });
 
-  it("keep no transaction open between reads, so the write-ahead log can be reset", async () => {
+  it("an open snapshot holds no transaction between reads, so SQLite's write-ahead log stays small", async () => {
     const store = await scratch.open({ checkpointPages: 20 });
     const [entries, model] = [sampleRows(), openMemoryStore()];
     appendRange(entries, 0, 100, [store, model]);
@@ -75,7 +75,7 @@ describe("snapshots of the SQLite store", () => {
     assert.deepEqual(await snapshot.rows("answers", 0, all), await expected.rows("answers", 0, all));
   });
 
-  it("are received in parts if there are many items, so that the event loop is not blocked", async () => {
+  it("a snapshot's items are sent between threads in parts of 2,000, so that the event loop is not blocked", async () => {
     await fill(scratch, 20);
     const count = 5_000;
     const database = new Database(scratch.file);
@@ -99,7 +99,7 @@ describe("snapshots of the SQLite store", () => {
     );
   });
 
-  it("are closed with the store", async () => {
+  it("closing the store closes its open snapshots", async () => {
     const store = await scratch.open();
     appendRange(sampleRows(), 0, 10, [store]);
     const snapshot = await store.openSnapshot();

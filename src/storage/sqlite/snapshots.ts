@@ -1,9 +1,10 @@
 /**
- * Snapshots for other replicas and for backups. Each is read in its own thread and over its own connection, so that
- * it delays no other reads. Between two ranges no transaction is open: see `openSnapshot` in queries.ts.
+ * Manages the store's snapshots, which other replicas and backups copy. Each is read in its own thread and over its own
+ * connection, so that it delays no other reads. No transaction stays open between two reads of a snapshot: see
+ * `openSnapshot` in queries.ts.
  *
- * Only a few snapshots can be open. An idle one stays open until another needs its place, because its reader may be
- * slow or gone.
+ * Only a few snapshots can be open. An idle one stays open until a new one needs its place, because the store cannot
+ * tell whether its reader is slow or gone.
  */
 
 import { schema } from "../../app/schema.ts";
@@ -15,15 +16,15 @@ import type { Queries, SnapshotPart } from "./queries.ts";
 import type { ReadThread } from "./store-thread.ts";
 
 /**
- * The maximum number of open snapshots; a further one is refused. In a cluster of five, four replicas may copy, but
- * rarely more than one does.
+ * The maximum number of open snapshots; a further one is refused. In a cluster of five, four replicas could be copying
+ * from this one at once, but rarely more than one does.
  */
 const snapshotsMax = 2;
 
 const refusal = (message: string): OperatingFailure => new OperatingFailure("unavailable", message);
 
 interface PooledSnapshot {
-  /** When the last read ended; infinite while one is in progress. */
+  /** When the snapshot's last read ended, on the monotonic clock. Infinity while a read is in progress. */
   usedMs: number;
   close(reason: string): Promise<void>;
 }
@@ -31,18 +32,18 @@ interface PooledSnapshot {
 export class SnapshotPool {
   readonly #startThread: () => ReadThread;
   readonly #idleMs: number;
-  /** The number of threads, including those that are still opening. */
+  /** The number of snapshots, each with its own thread, including those that are still being opened. */
   #count = 0;
   readonly #snapshots = new Set<PooledSnapshot>();
   #closed = false;
 
-  /** A snapshot that has not been read for `idleMs` may be closed in favour of another. */
+  /** `idleMs` is how long a snapshot must have been unread before it may be closed to make room for another. */
   constructor(startThread: () => ReadThread, idleMs: number) {
     this.#startThread = startThread;
     this.#idleMs = idleMs;
   }
 
-  /** Open a snapshot of the file's state once `flushed` has resolved. */
+  /** Opens a snapshot of the database, after waiting for `flushed()` to write the buffered rows. */
   async open(flushed: () => Promise<void>): Promise<Snapshot> {
     if (this.#count >= snapshotsMax) await this.#closeIdle();
     if (this.#count >= snapshotsMax)
@@ -111,7 +112,10 @@ export class SnapshotPool {
   }
 }
 
-/** Joins the results of `openSnapshot` and `snapshotPart` (queries.ts). */
+/**
+ * Assembles a snapshot's complete state from the result of `openSnapshot` and all the parts that `nextPart` returns
+ * (see queries.ts).
+ */
 export async function collectState(
   { index, term, state }: ReturnType<Queries["openSnapshot"]>,
   nextPart: () => SnapshotPart | undefined | Promise<SnapshotPart | undefined>,

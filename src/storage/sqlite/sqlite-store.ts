@@ -1,18 +1,18 @@
 /**
  * Stores a replica's rows in one SQLite file.
  *
- * A writer's thread writes groups of log entries, one transaction each. During a transaction, the next group
- * collects entries. Nobody waits for the store, and the log has all data, so there is no hurry to write. Short
- * pauses between transactions have two benefits: rows that are soon removed are never written, and the disk is free
- * for the log. Until a group is durable, its rows are in the *write buffer*, where reads find them. A reader's
+ * A writer thread writes *groups* of log entries, one transaction per group. During a transaction, new entries collect
+ * in the next group. No request waits for these writes, because the log already has all the data. So the store pauses
+ * briefly between transactions, which has two benefits: rows that are soon removed are never written, and the disk is
+ * free for the log. Until a group is durable, its rows are in the *write buffer*, where reads find them. A reader
  * thread has its own connection, so reads do not wait for transactions or fsyncs.
  *
- * A group leaves the buffer only when its transaction is durable. A read checks the buffer and then queries the
- * reader in the same turn of the event loop. So it finds everything appended before the call, in one place or the
+ * A group leaves the buffer only when its transaction is durable. A read checks the buffer and then queries the reader
+ * thread in the same turn of the event loop. So it finds everything appended before the call, in one place or the
  * other.
  *
- * On a full disk the buffer is kept, and `waitForCapacity` does not resolve once it is full. So replicas stop
- * applying entries; see `writer-worker.ts`.
+ * On a full disk the buffer is kept. Once the buffer is full too, `waitForCapacity` does not resolve, so the replica
+ * stops applying entries; see `writer-worker.ts`.
  */
 
 import { setImmediate } from "node:timers/promises";
@@ -54,43 +54,59 @@ import { Turns } from "./turns.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 import type { CopyStep, WriterCalls } from "./writer-worker.ts";
 
-/** The pause between two transactions, unless a group is full or a caller waits for a flush. */
+/**
+ * The pause between two write transactions. It is skipped if the next group of entries is full, or a caller is waiting
+ * for a flush.
+ */
 const pauseMs = 400;
 /**
- * A longer pause follows a transaction with this many bytes of orders. Under load most of the work is to write the same
- * items and pages of indexes again, so fewer transactions save a quarter of the work.
+ * The longer pause that follows a write transaction with at least `orderBytes` of orders. Under load, each transaction
+ * mostly rewrites the same items and index pages, so fewer transactions save a quarter of the writer's work.
  */
 const pauseUnderLoad = { orderBytes: 32 * 1024, pauseMs: 2_000 } as const;
 
-/** Entries that change only the counters, such as most ticks, are written once this many wait. The log has them meanwhile. */
+/**
+ * Log entries that change only the counters, such as most ticks, cause a write only once this many entries are
+ * unwritten. Meanwhile they are safe in the log.
+ */
 const emptyEntriesMax = 30;
 
 const isEmpty = ({ counters: _, ...rows }: RowChanges): boolean =>
   Object.values(rows).every((each) => Array.isArray(each) && each.length === 0);
 
-/** The pause after searching a large write buffer, as a multiple of the search's duration. */
+/** After searching a large write buffer, the next search waits for this multiple of the time that the search took. */
 const searchPauseFactor = 2;
 
-/** Rows encoded at once when a copied state is installed. It takes some milliseconds. */
+/**
+ * How many rows are encoded per turn of the event loop when a copied state is installed. Encoding that many takes a few
+ * milliseconds.
+ */
 const rowsPerTurn = 2_000;
 
 export interface SqliteStoreOptions {
   /** The replica's own directory. It is locked while the store is open. */
   readonly dir: string;
-  /** The disk or a thread failed, and nothing more will become durable. The process must stop. Called once. */
+  /**
+   * Called once if the disk or a worker thread fails. Nothing more can become durable then, so the process must stop.
+   */
   readonly onFatal: (failure: OperatingFailure) => void;
   /** Called whenever the disk becomes full or has space again. */
   readonly onFull?: (full: boolean) => void;
-  /** A snapshot that has been idle for this long may be closed in favour of another. The default is 30,000. */
+  /**
+   * How long a snapshot must have been idle before it may be closed to make room for another. The default is 30,000 ms.
+   */
   readonly snapshotIdleMs?: number;
 }
 
-/** Opened resources, which the store closes. */
+/** The lock and the worker threads of an opened database. The store takes them over, and closes them. */
 export interface OpenedFile {
   readonly lock: DirectoryLock;
   readonly writer: WriteThread;
   readonly reader: ReadThread;
-  /** The extent of the file's state. */
+  /**
+   * What the database contained when it was opened: its last log index, the size of its state, and whether a state copy
+   * is unfinished.
+   */
   readonly extent: ReturnType<WriterCalls["open"]>;
 }
 
@@ -105,13 +121,19 @@ export class SqliteStore implements Store {
   readonly #lock: DirectoryLock;
   readonly #writer: WriteThread;
   readonly #reader: ReadThread;
-  /** Serves the reads that are needed to apply entries. It has its own thread, so that other queries do not delay it. */
+  /**
+   * The reader thread for the reads that are needed to apply log entries. It is separate, so that other queries do not
+   * delay them.
+   */
   #applyReader: ReadThread | undefined;
   readonly #lists: ListReader;
-  /** A report may take much longer than a list, so it must not hold up the feed. */
+  /**
+   * Reads revenue reports. They have their own queue, because a report may take long and must not delay order lists or
+   * the change feed.
+   */
   readonly #reports: ListReader;
   readonly #snapshots: SnapshotPool;
-  /** Makes searches in a large buffer take turns. */
+  /** Serialises the searches of a large write buffer. */
   readonly #searches = new Turns();
 
   readonly #buffer = new WriteBuffer();
@@ -119,7 +141,10 @@ export class SqliteStore implements Store {
   #writing = false;
   #appended: LogIndex;
   #flushed: LogIndex;
-  /** The last entry that needs a transaction. */
+  /**
+   * The index of the last appended log entry that requires a write transaction. Entries that change only the counters
+   * may wait.
+   */
   #due = 0;
   #size: StateSize;
   #copying: boolean;
@@ -154,12 +179,12 @@ export class SqliteStore implements Store {
     return this.#flushed;
   }
 
-  /** The number of entries that wait for a transaction. */
+  /** The number of appended log entries that are due to be written to the database. */
   get behind(): number {
     return Math.max(0, this.#due - this.#flushed);
   }
 
-  /** The disk is full. Appended rows wait in the buffer. */
+  /** Whether the disk is full. While it is, appended rows wait in the write buffer. */
   get full(): boolean {
     return this.#full;
   }
@@ -190,7 +215,10 @@ export class SqliteStore implements Store {
     this.#startNextTransaction();
   }
 
-  /** Write the oldest group, now or after the pause, if there is anything to write. */
+  /**
+   * Starts writing the oldest buffered group of entries, if any: at once if that is urgent, otherwise after the pause
+   * between transactions.
+   */
   #startNextTransaction(): void {
     if (this.#writing || this.#failure !== undefined || this.#buffer.empty) return;
     if (this.#closing && this.#full) return;
@@ -237,7 +265,7 @@ export class SqliteStore implements Store {
     this.#options.onFull?.(full);
   }
 
-  /** A thread failed or found damage: the process must stop. */
+  /** Fails the store for good, after a worker thread has failed or found damage. The process must then stop. */
   fail(failure: OperatingFailure): void {
     if (this.#failure !== undefined) return;
     this.#failure = failure;
@@ -246,7 +274,10 @@ export class SqliteStore implements Store {
     this.#options.onFatal(failure);
   }
 
-  /** Handle the failure of a thread that the store does not depend on. Only damage is fatal. */
+  /**
+   * Handles the failure of a thread that the store can do without. The store itself fails only if the database is
+   * damaged.
+   */
   #failIfDamaged(failure: OperatingFailure): void {
     if (failure instanceof StoreDamage) this.fail(failure);
   }
@@ -283,12 +314,14 @@ export class SqliteStore implements Store {
   }
 
   /**
-   * A search with conditions decodes the orders in the buffer, in the thread that applies entries. If there are many,
-   * such searches take turns, with a pause after each, so that orders come first.
+   * Reads a page of orders. A filtered search decodes the buffered orders on the main thread, which also applies log
+   * entries. So if the write buffer is large, such searches run one at a time, with a pause after each, to give new
+   * orders priority.
    */
   async orders(filter: OrderFilter, deadlineMs = Number.POSITIVE_INFINITY): Promise<OrdersPage> {
     if (filter.fulfillment !== undefined || (filter.search !== undefined && this.#buffer.hasOrderEvents)) {
-      // A buffered change can make an old order match, and only the file's index finds that order.
+      // Flush first: a buffered change can make an old order match this filter, and only the database's indexes can
+      // find that order.
       if (this.#full) throw unavailable("the disk is full");
       await this.flush();
       return this.#lists.orders(filter, deadlineMs);
@@ -300,22 +333,23 @@ export class SqliteStore implements Store {
     const beganMs = performance.now();
     if (beganMs >= deadlineMs) {
       endTurn();
-      throw unavailable("the deadline for this list has passed");
+      throw unavailable("the list request timed out while it waited to be read");
     }
     const page = search();
-    // The buffer is searched already; the rest of the page comes from the file.
+    // `search()` has already searched the write buffer synchronously, so the pause can start now. The rest of the page
+    // comes from the reader thread.
     setTimeout(endTurn, searchPauseFactor * (performance.now() - beganMs));
     return page;
   }
 
-  /** Reads only the file, so everything appended before the call is written first. */
+  /** Reads a page of the change feed. The query sees only the database, so the write buffer is flushed first. */
   async changes(filter: ChangesFilter, deadlineMs = Number.POSITIVE_INFINITY): Promise<ChangesPage> {
     if (this.#full) throw unavailable("the disk is full");
     await this.flush();
     return this.#lists.changes(filter, deadlineMs);
   }
 
-  /** Reads only the file, so buffered entries are written first. */
+  /** Reads a revenue report. The query sees only the database, so the write buffer is flushed first. */
   async revenue(bounds: PeriodBounds, deadlineMs = Number.POSITIVE_INFINITY): Promise<RevenueReport> {
     if (this.#full) throw unavailable("the disk is full");
     await this.flush();
@@ -327,14 +361,16 @@ export class SqliteStore implements Store {
     return readOrdersByNumber(this.#buffer, read, numbers);
   }
 
-  /** Reads only the file, so buffered entries are written first. */
+  /**
+   * Reads the journal rows at these positions. The query sees only the database, so the write buffer is flushed first.
+   */
   async journalRows(positions: readonly Position[]): Promise<readonly (JournalRow | undefined)[]> {
     await this.flush();
     return this.#applyingReader().call("journalRows", positions);
   }
 
   async answers(keys: readonly Hash128[]): Promise<readonly (StoredReply | undefined)[]> {
-    /** Indexes of the keys that may be in the file. */
+    /** The indexes in `keys` of the idempotency keys that must be looked up in the database. */
     const missing: number[] = [];
     const answers = keys.map((key, place) => {
       if (!this.#copying && !this.#keys.mayHave(key)) return undefined;
@@ -350,7 +386,10 @@ export class SqliteStore implements Store {
     return answers;
   }
 
-  /** Reads the stored keys in the background. Otherwise the first orders of a sale would start a thread, and wait for it. */
+  /**
+   * Starts loading the stored idempotency keys into the Bloom filter, in the background. Without the filter, the first
+   * orders of a sale would have to wait for a reader thread to start.
+   */
   loadKeys(): void {
     if (!this.#copying) this.#keys.load();
   }
@@ -382,15 +421,18 @@ export class SqliteStore implements Store {
   }
 
   /**
-   * At most two snapshots are open. An idle one may be closed in favour of another: see `snapshots.ts`. Also
-   * refuses with `OperatingFailure("unavailable")` while the disk is full.
+   * Opens a snapshot. At most two can be open, and an idle one may be closed to make room (see `snapshots.ts`). Rejects
+   * with `OperatingFailure("unavailable")` at that limit, or while the disk is full.
    */
   async openSnapshot(): Promise<Snapshot> {
     if (this.#full) throw unavailable("the disk is full");
     return this.#snapshots.open(() => this.flush());
   }
 
-  /** Each step of the copy is a transaction in the writer's thread. */
+  /**
+   * Begins copying another replica's state into this store. Each step of the copy is one transaction in the writer
+   * thread.
+   */
   async beginCopy(): Promise<IncomingCopy> {
     this.#copying = true;
     await this.flush();
@@ -428,7 +470,10 @@ export class SqliteStore implements Store {
     };
   }
 
-  /** Uses a separate thread, because it reads everything. Other reads and writes continue. */
+  /**
+   * Recomputes the state hash from all rows. That reads the whole database, so it runs in a separate thread while other
+   * reads and writes continue.
+   */
   async digest(): Promise<Digest> {
     if (this.#failure !== undefined) throw this.#failure;
     const thread = this.#startReader((failure) => this.#failIfDamaged(failure), true, this.#size);
@@ -439,7 +484,10 @@ export class SqliteStore implements Store {
     }
   }
 
-  /** On a full disk the remaining rows are tried once more and then dropped: the log has them. */
+  /**
+   * Flushes and closes the store. On a full disk, the current write is tried once more, and unwritten rows are then
+   * dropped, because the log can replay them.
+   */
   async close(): Promise<void> {
     this.#closing = true;
     try {
@@ -471,7 +519,7 @@ export class SqliteStore implements Store {
   }
 }
 
-/** Encodes the rows in several turns of the event loop. */
+/** Encodes the rows in batches, yielding to the event loop between them. */
 async function encodeRows<Row>(
   rows: readonly Row[],
   write: (writer: ByteWriter, row: Row) => void,

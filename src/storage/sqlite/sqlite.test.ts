@@ -36,8 +36,8 @@ const subject: StoreSubject = {
   close: () => conforming.end(),
 };
 describeStore("SQLite", subject);
-// Quick runs skip these suites, which start several threads. erase.test.ts and a test below also cover erasing and
-// copying.
+// Quick test runs skip the conformance suites for copying and erasing, which start several threads. erase.test.ts and a
+// test below still cover both.
 if (!isQuick) describeCopying("SQLite", subject);
 if (!isQuick) describeErasing("SQLite", subject);
 
@@ -46,29 +46,35 @@ describe("the SQLite store's file", () => {
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
 
-  longTest("is refused to another replica, another cluster and a cluster that is being created", async () => {
-    await fill(scratch, 5);
-    const other = scratch.open({ identity: { cluster: "sample", replica: 2 } });
-    await assert.rejects(other, refused(/belongs to replica 1 of cluster sample, not to replica 2/));
-    const foreign = scratch.open({ identity: { cluster: "else", replica: 1 } });
-    await assert.rejects(foreign, refused(/not to replica 1 of cluster else/));
-    await assert.rejects(scratch.open({ create: true }), refused(/has a state already/));
-    assert.equal((await scratch.open()).flushed, 5);
-  });
-
-  longTest("is refused if its format is unknown, and not changed", async () => {
-    await fill(scratch, 5);
-    const database = new Database(scratch.file);
-    database.pragma("user_version = 99");
-    database.close();
-    await assert.rejects(
-      scratch.open(),
-      refused(/has format 99, but this program reads and writes formats 3 to 5/),
-    );
-  });
+  longTest(
+    "opening a database fails if it belongs to another replica or cluster, or has a state although the cluster is being created",
+    async () => {
+      await fill(scratch, 5);
+      const other = scratch.open({ identity: { cluster: "sample", replica: 2 } });
+      await assert.rejects(other, refused(/belongs to replica 1 of cluster sample, not to replica 2/));
+      const foreign = scratch.open({ identity: { cluster: "else", replica: 1 } });
+      await assert.rejects(foreign, refused(/not to replica 1 of cluster else/));
+      await assert.rejects(scratch.open({ create: true }), refused(/already contains a market/));
+      assert.equal((await scratch.open()).flushed, 5);
+    },
+  );
 
   longTest(
-    "has the first format until its market adopts newer rules, and older programs then refuse it",
+    "opening a database with an unknown format version fails, and names the supported formats",
+    async () => {
+      await fill(scratch, 5);
+      const database = new Database(scratch.file);
+      database.pragma("user_version = 99");
+      database.close();
+      await assert.rejects(
+        scratch.open(),
+        refused(/has format 99, but this program reads and writes formats 3 to 5/),
+      );
+    },
+  );
+
+  longTest(
+    "a database keeps format 3 under rules version 1, and is upgraded to format 5 when the market adopts newer rules",
     async () => {
       const formatOf = (): unknown => {
         const database = new Database(scratch.file, { readonly: true });
@@ -100,18 +106,21 @@ describe("the SQLite store's file", () => {
     },
   );
 
-  longTest("is refused if its market uses a rules version that this program does not know", async () => {
-    await fill(scratch, 5);
-    const database = new Database(scratch.file);
-    const later = latestRules + 1;
-    database.exec(`INSERT OR REPLACE INTO rules VALUES (1, ${later}, 0)`);
-    database.pragma("user_version = 4");
-    database.close();
-    const words = `uses rules version ${later}, but this program knows only versions 1 to ${latestRules}`;
-    await assert.rejects(scratch.open(), refused(new RegExp(words)));
-  });
+  longTest(
+    "opening a database fails if its market uses a rules version that this program does not know",
+    async () => {
+      await fill(scratch, 5);
+      const database = new Database(scratch.file);
+      const later = latestRules + 1;
+      database.exec(`INSERT OR REPLACE INTO rules VALUES (1, ${later}, 0)`);
+      database.pragma("user_version = 4");
+      database.close();
+      const words = `uses rules version ${later}, but this program knows only versions 1 to ${latestRules}`;
+      await assert.rejects(scratch.open(), refused(new RegExp(words)));
+    },
+  );
 
-  longTest("is completed if it lacks the tables of later rules versions", async () => {
+  longTest("opening an old database adds the tables that later rules versions introduced", async () => {
     await fill(scratch, 5);
     const database = new Database(scratch.file);
     database.exec("DROP TABLE rules; DROP TABLE skus; DROP TABLE batches");
@@ -121,54 +130,57 @@ describe("the SQLite store's file", () => {
     assert.equal(state?.counters.rules, 1);
   });
 
-  longTest("is refused if it is another program's database", async () => {
+  longTest("opening another program's SQLite database as a store fails", async () => {
     const database = new Database(scratch.file);
     database.exec("CREATE TABLE notes (text)");
     database.close();
     await assert.rejects(scratch.open(), refused(/not a replica's/));
   });
 
-  longTest("can be opened by only one store at a time", async () => {
+  longTest("a data directory can be opened by only one store at a time", async () => {
     const first = await scratch.open();
     await assert.rejects(scratch.open(), refused(/in use by another process/));
     await first.close();
     await scratch.open();
   });
 
-  longTest("can be read with plain SQL while the store is open", async () => {
-    const store = await scratch.open();
-    const model = openMemoryStore();
-    const entries = sampleEntries({ seed: 2, ordersPerEntry: 8 });
-    for (let index = 1; index <= 100; index++) {
-      const rows = entries.next().value;
-      store.append(logIndex(index), term(1), rows);
-      model.append(logIndex(index), term(1), rows);
-    }
-    await store.flush();
-    const database = new Database(scratch.file, { readonly: true });
-    try {
-      const numbers = database
-        .prepare("SELECT number FROM order_items WHERE item = 3 ORDER BY number DESC")
-        .pluck()
-        .all();
-      const expected = await findOrders(model, { item: 3, limit: 100_000 });
-      assert.deepEqual(
-        numbers,
-        expected.map(({ order }) => order.number),
-      );
-      const name = database
-        .prepare("SELECT lines ->> '$[0].name' FROM orders WHERE number = 0")
-        .pluck()
-        .get();
-      assert.ok(sampleDefinition.items.some((item) => item.name === name));
-      assert.equal(database.pragma("integrity_check", { simple: true }), "ok");
-    } finally {
-      database.close();
-    }
-  });
+  longTest(
+    "another SQLite connection can query the orders with plain SQL while the store is open",
+    async () => {
+      const store = await scratch.open();
+      const model = openMemoryStore();
+      const entries = sampleEntries({ seed: 2, ordersPerEntry: 8 });
+      for (let index = 1; index <= 100; index++) {
+        const rows = entries.next().value;
+        store.append(logIndex(index), term(1), rows);
+        model.append(logIndex(index), term(1), rows);
+      }
+      await store.flush();
+      const database = new Database(scratch.file, { readonly: true });
+      try {
+        const numbers = database
+          .prepare("SELECT number FROM order_items WHERE item = 3 ORDER BY number DESC")
+          .pluck()
+          .all();
+        const expected = await findOrders(model, { item: 3, limit: 100_000 });
+        assert.deepEqual(
+          numbers,
+          expected.map(({ order }) => order.number),
+        );
+        const name = database
+          .prepare("SELECT lines ->> '$[0].name' FROM orders WHERE number = 0")
+          .pluck()
+          .get();
+        assert.ok(sampleDefinition.items.some((item) => item.name === name));
+        assert.equal(database.pragma("integrity_check", { simple: true }), "ok");
+      } finally {
+        database.close();
+      }
+    },
+  );
 
   longTest(
-    "is searched together with the write buffer, and searches of a large buffer leave time for other work",
+    "concurrent order searches in a large write buffer yield to the event loop, and still find every matching order",
     async () => {
       const store = await scratch.open();
       const model = openMemoryStore();
@@ -190,46 +202,58 @@ describe("the SQLite store's file", () => {
     },
   );
 
-  longTest("does not stop the replica when SQLite fails the first list or report", async () => {
-    await fill(scratch, 5);
-    const store = await scratch.open();
-    const database = new Database(scratch.file);
-    database.exec("ALTER TABLE state RENAME TO elsewhere");
-    await assert.rejects(store.orders({ limit: 1 }), { code: "storage" });
-    await assert.rejects(store.revenue([0, 1]), { code: "storage" });
-    database.exec("ALTER TABLE elsewhere RENAME TO state");
-    database.close();
-    assert.deepEqual(scratch.failures, []);
-    assert.equal((await store.orders({ limit: 1 })).numbers.length, 1);
-  });
+  longTest(
+    "an SQLite error during an order list or a revenue report rejects that request, but does not stop the replica",
+    async () => {
+      await fill(scratch, 5);
+      const store = await scratch.open();
+      const database = new Database(scratch.file);
+      database.exec("ALTER TABLE state RENAME TO elsewhere");
+      await assert.rejects(store.orders({ limit: 1 }), { code: "storage" });
+      await assert.rejects(store.revenue([0, 1]), { code: "storage" });
+      database.exec("ALTER TABLE elsewhere RENAME TO state");
+      database.close();
+      assert.deepEqual(scratch.failures, []);
+      assert.equal((await store.orders({ limit: 1 })).numbers.length, 1);
+    },
+  );
 
-  longTest("fails a digest if somebody alters a row", async () => {
-    await fill(scratch, 100);
-    const alterations = [
-      ["UPDATE orders SET customer = 'someone else' WHERE number = 7", /the hash of the rows is/],
-      ["UPDATE orders SET total_minor = total_minor + 1 WHERE number = 7", /order 7 has a total of/],
-      ["DELETE FROM orders WHERE number = 7", /found order 8 instead of order 7/],
-      ["UPDATE items SET quantity = quantity + 1 WHERE id = 2", /item 2 has \d+ units, but/],
-      ["DELETE FROM cancellations WHERE position = (SELECT min(position) FROM cancellations)", /units, but/],
-      [
-        "UPDATE cancellations SET at = at + 1 WHERE number = (SELECT min(number) FROM cancellations)",
-        /the hash of the rows is/,
-      ],
-      ["DELETE FROM answers WHERE position = (SELECT max(position) FROM answers)", /the hash of the rows is/],
-    ] as const;
-    const untouched = readFileSync(scratch.file);
-    for (const [statement, problem] of alterations) {
-      writeFileSync(scratch.file, untouched);
-      const altered = new Database(scratch.file);
-      assert.equal(altered.prepare(statement).run().changes, 1, statement);
-      const digest = prepareQueries(altered).digest();
-      altered.close();
-      assert.match(digest.problems.join("\n"), problem);
-      assert.notEqual(formatHash(digest.computed), formatHash(digest.stored), statement);
-    }
-  });
+  longTest(
+    "the store's digest reports a problem if an order, item, cancellation or stored reply was altered or deleted",
+    async () => {
+      await fill(scratch, 100);
+      const alterations = [
+        ["UPDATE orders SET customer = 'someone else' WHERE number = 7", /the hash of the rows is/],
+        ["UPDATE orders SET total_minor = total_minor + 1 WHERE number = 7", /order 7 has a total of/],
+        ["DELETE FROM orders WHERE number = 7", /found order 8 instead of order 7/],
+        ["UPDATE items SET quantity = quantity + 1 WHERE id = 2", /item 2 has \d+ units, but/],
+        [
+          "DELETE FROM cancellations WHERE position = (SELECT min(position) FROM cancellations)",
+          /units, but/,
+        ],
+        [
+          "UPDATE cancellations SET at = at + 1 WHERE number = (SELECT min(number) FROM cancellations)",
+          /the hash of the rows is/,
+        ],
+        [
+          "DELETE FROM answers WHERE position = (SELECT max(position) FROM answers)",
+          /the hash of the rows is/,
+        ],
+      ] as const;
+      const untouched = readFileSync(scratch.file);
+      for (const [statement, problem] of alterations) {
+        writeFileSync(scratch.file, untouched);
+        const altered = new Database(scratch.file);
+        assert.equal(altered.prepare(statement).run().changes, 1, statement);
+        const digest = prepareQueries(altered).digest();
+        altered.close();
+        assert.match(digest.problems.join("\n"), problem);
+        assert.notEqual(formatHash(digest.computed), formatHash(digest.stored), statement);
+      }
+    },
+  );
 
-  longTest("stops the replica and rejects everything pending when a transaction fails", async () => {
+  longTest("a failed write transaction stops the replica, and rejects pending flushes", async () => {
     const store = await scratch.open();
     const entries = sampleEntries({ seed: 2, ordersPerEntry: 8 });
     store.append(logIndex(1), term(1), entries.next().value);
@@ -245,7 +269,7 @@ describe("the SQLite store's file", () => {
     assert.equal(scratch.failures.length, 1);
   });
 
-  it("has exactly the state after some entry, at least the last flushed one, after kill -9", async () => {
+  it("after kill -9, the database holds exactly the state after one log entry, no older than the last flushed one", async () => {
     for (let round = 0; round < byDepth(1, 1, 2); round++) {
       const reported = await appendAndKill(scratch.dir, 2 + round);
       const store = await scratch.open();
@@ -268,7 +292,7 @@ describe("a copy into the SQLite store", () => {
   beforeEach(() => [scratch, crashed].map((each) => each.begin()));
   afterEach(() => Promise.all([scratch, crashed].map((each) => each.end())));
 
-  it("has every completed range after a crash, and no partial one", async () => {
+  it("after a crash during a state copy, the store has every completed range of rows, no partial one, and can resume the copy", async () => {
     const source = openMemoryStore();
     appendRange(sampleRows(), 0, 400, [source]);
     const snapshot = await source.openSnapshot();
@@ -277,7 +301,7 @@ describe("a copy into the SQLite store", () => {
       await copy.add("orders", await snapshot.rows("orders", copy.progress.orders, 5_000));
     }
     const resolved = copy.progress.orders;
-    // Another transaction is in progress while the files are copied as a crash would leave them.
+    // Simulate a crash: copy the database files while another transaction is in progress.
     const adding = copy.add("orders", await snapshot.rows("orders", copy.progress.orders, 5_000));
     for (const suffix of ["", "-wal"]) cpSync(scratch.file + suffix, crashed.file + suffix);
     await adding;
@@ -295,8 +319,8 @@ describe("a copy into the SQLite store", () => {
 });
 
 /**
- * Run a process that appends entries, kill it after this many reports, and return the last index that it reported as
- * flushed.
+ * Runs a child process that appends log entries, and kills it after it has reported `reports` flushes. Returns the last
+ * log index that it reported as flushed.
  */
 async function appendAndKill(dir: string, reports: number): Promise<number> {
   const program = join(import.meta.dirname, "crash-child.test-support.ts");
@@ -322,14 +346,14 @@ describe("a directory lock", () => {
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
 
-  it("excludes other owners, in this process and in another, until it is released", () => {
+  it("a locked directory cannot be locked again until the lock is released", () => {
     const lock = lockDirectory(scratch.dir);
     assert.throws(() => lockDirectory(scratch.dir), /in use by another process/);
     lock.release();
     lockDirectory(scratch.dir).release();
   });
 
-  it("is released by the kernel when its holder is killed", async () => {
+  it("a directory lock is released by the kernel when the process that holds it is killed", async () => {
     const module = new URL("./file/directory-lock.ts", import.meta.url).href;
     const program = `import { lockDirectory } from ${JSON.stringify(module)};
       lockDirectory(${JSON.stringify(scratch.dir)}); console.log("locked"); setInterval(() => {}, 1000);`;

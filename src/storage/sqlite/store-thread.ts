@@ -15,19 +15,28 @@ import type { Queries } from "./queries.ts";
 import type { ReaderOptions } from "./reader-worker.ts";
 import type { WriterCalls, WriterOptions } from "./writer-worker.ts";
 
-/** The maximum number of pending calls. Beyond this the store refuses new ones with a definite failure. */
+/**
+ * The maximum number of pending calls to one worker thread. Further calls are refused at once, and certainly have no
+ * effect.
+ */
 const callsMax = 10_000;
 
 /**
- * Heap limits of a thread. They keep the process's memory flat: the threads produce much short-lived garbage, and
- * V8 would grow the heap instead of collecting it.
+ * The heap limits of the store's worker threads. They keep the process's memory flat: the threads produce much
+ * short-lived garbage, and V8 would otherwise grow the heap instead of collecting it.
  */
 export const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 256 };
 
-/** A cap on the row count that sizes the heap. Real tables are bounded, but a damaged file may report any number. */
+/**
+ * The most rows, other than items, that are counted when sizing a thread's heap. Real tables are bounded, but a damaged
+ * file may report any number.
+ */
 const otherRowsMax = 2_000_000;
 
-/** The additional heap of a thread that reads a whole state: 3 KiB for an item with the longest texts, 1 KiB for another row. */
+/**
+ * The extra heap, in MiB, for a thread that reads a whole state. It allows 3 KiB per item, enough for the longest
+ * texts, and 1 KiB per other row.
+ */
 function heapMbFor({ items, otherRows }: StateSize): number {
   return Math.ceil((3 * Math.min(items, requestLimits.itemsMax) + Math.min(otherRows, otherRowsMax)) / 1024);
 }
@@ -51,7 +60,7 @@ export class StoreThread<Calls extends Functions<Calls>> {
   #failure: OperatingFailure | undefined;
   #nextId = 0;
 
-  /** `size` is the size of the state that the thread will hold at once. */
+  /** `size` is given if the thread will hold a whole state in memory, and raises its heap limit accordingly. */
   constructor(module: URL, options: unknown, events: ThreadEvents, size?: StateSize) {
     const maxOldGenerationSizeMb = threadLimits.maxOldGenerationSizeMb + (size ? heapMbFor(size) : 0);
     this.#events = events;
@@ -89,7 +98,7 @@ export class StoreThread<Calls extends Functions<Calls>> {
   #receive(report: ThreadReport): void {
     switch (report.kind) {
       case "result":
-        // The id links the result to its call, which determines its type.
+        // The cast is safe: the id links the result to its call, and `call` has declared the result's type.
         this.#pending.get(report.id)?.resolve(report.result as never);
         this.#pending.delete(report.id);
         return;
@@ -122,7 +131,7 @@ export class StoreThread<Calls extends Functions<Calls>> {
     this.#pending.clear();
   }
 
-  /** Pending calls are completed first. On a full disk the current one is tried once more. */
+  /** Ends the thread after its pending calls are complete. On a full disk, the current call is tried only once more. */
   async close(): Promise<void> {
     const closed = new OperatingFailure("unavailable", "the store is closed");
     this.#failure ??= closed;

@@ -1,8 +1,8 @@
-/** Lets callers work one after another, in the order in which they asked. */
+/** An asynchronous mutex: lets callers work one after another, in the order in which they asked. */
 export class Turns {
   #last: Promise<void> = Promise.resolve();
 
-  /** Resolves when all earlier turns have ended, to a function that ends this one. */
+  /** Waits until all earlier turns have ended. Resolves to a function that the caller must call to end its own turn. */
   async next(): Promise<() => void> {
     const before = this.#last;
     const { promise, resolve } = Promise.withResolvers<void>();

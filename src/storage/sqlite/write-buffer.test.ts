@@ -10,7 +10,7 @@ import { WriteBuffer } from "./write-buffer.ts";
 const entries = 50;
 const itemsPerEntry = 1_000;
 
-/** An entry that only adds or changes this many items. */
+/** The rows of a log entry that only writes 1,000 items, with ids starting at `firstId`. */
 function entry(firstId: number): RowChanges {
   const rows = sampleRows().next().value;
   const item = changedItems(rows)[0] as ItemRow;
@@ -19,14 +19,17 @@ function entry(firstId: number): RowChanges {
   return withItems({ ...none, counters: rows.counters }, items);
 }
 
-/** The items written by the first transaction. `firstIdOf` returns the first item id of each entry. */
+/**
+ * Buffers 50 log entries, and returns how many items the first transaction would write. `firstIdOf` chooses each
+ * entry's first item id.
+ */
 function itemsWritten(firstIdOf: (index: number) => number): number {
   const tail = new WriteBuffer();
   for (let index = 1; index <= entries; index++) tail.add(logIndex(index), term(1), entry(firstIdOf(index)));
   return changedItems(tail.sealOldest()).length;
 }
 
-test("many distinct items are split over several transactions, but repeated changes of a few items share one", () => {
+test("the write buffer splits many distinct items over several transactions, but merges repeated changes of the same items into one", () => {
   assert.equal(
     itemsWritten((index) => 1 + (index - 1) * itemsPerEntry),
     40_000,

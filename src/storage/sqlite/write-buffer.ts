@@ -1,6 +1,7 @@
 /**
- * Rows that were appended but are not durable yet, in groups, oldest first. The first group may be in the process
- * of being written, and the last one collects new entries. Reads check this buffer before they query the file.
+ * The store's write buffer: rows that were appended but are not durable yet. They are kept in groups of log entries,
+ * oldest first. The first group may be in the process of being written, and the last one collects new entries. Reads
+ * check this buffer before they query the database.
  */
 
 import { present } from "../../lib/assert.ts";
@@ -16,17 +17,25 @@ import { type FindChanges, OrdersPageBuilder, withBufferedChangesOf } from "../s
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
 import { EntryGroup, type SealedGroup } from "./tables/entry-group.ts";
 
-/** These limits are in units of `EntryGroup.weight`. An order of one line weighs about two. */
+/**
+ * The write buffer's limits, in units of `EntryGroup.weight` (roughly, rows). An order with one line weighs about two.
+ */
 const limits = {
-  /** A group is closed at this size, so that a transaction takes about a tenth of a second at most. */
+  /**
+   * A group of log entries takes no more entries at this weight, so that its transaction takes about a tenth of a
+   * second at most.
+   */
   group: 40_000,
-  /** The total of all groups. Above it, the buffer has no capacity left. */
+  /** The capacity of the whole buffer. At this total weight, the replica must wait before it applies more entries. */
   tail: 100_000,
-  /** A search with conditions decodes the orders of the buffer. Up to this weight, it takes a millisecond or two at most. */
+  /**
+   * Up to this total weight, a filtered search of the buffer, which decodes every order, takes a millisecond or two at
+   * most.
+   */
   filtered: 4_000,
 } as const;
 
-/** How many bytes of encoded orders are searched for one page. That takes a few milliseconds. */
+/** How many bytes of buffered orders are searched for one page of results. That takes a few milliseconds. */
 const searchedBytesPerPage = 256 * 1024;
 
 const noBufferedChanges: OrderChanges = { cancellation: undefined };
@@ -39,7 +48,9 @@ export class WriteBuffer {
     return this.#weight < limits.tail;
   }
 
-  /** Whether so few rows wait that a search for certain orders does not block the event loop. */
+  /**
+   * Whether the buffer is small enough that a filtered search of its orders does not noticeably block the event loop.
+   */
   get isQuicklySearched(): boolean {
     return this.#weight <= limits.filtered;
   }
@@ -73,8 +84,8 @@ export class WriteBuffer {
   }
 
   /**
-   * Close the oldest group and return it for the writer. It answers reads until `removeWritten`. Later entries go
-   * to other groups.
+   * Finishes the oldest group, and returns it for the writer thread. The group still answers reads until
+   * `removeWritten` is called. Later entries go to other groups.
    */
   sealOldest(): SealedGroup {
     const group = this.#oldest();
@@ -82,7 +93,7 @@ export class WriteBuffer {
     return group.seal();
   }
 
-  /** Remove the group that was written, and return its last index. */
+  /** Removes the oldest group once it is durable, and returns the index of its last log entry. */
   removeWritten(): LogIndex {
     const group = present(this.#groups.shift(), "the group that was written");
     this.#weight -= group.weight;
@@ -97,7 +108,10 @@ export class WriteBuffer {
     return undefined;
   }
 
-  /** Returns a function that finds the changes of orders now in the buffer, even after they have left it. */
+  /**
+   * Returns a function that looks up an order's buffered cancellation, returns, events and erasure. That function keeps
+   * working after those changes have been written and have left the buffer.
+   */
   changes(): FindChanges {
     const groups = this.#groups.filter(
       ({ cancellations, returns, events, erased }) =>
@@ -123,8 +137,9 @@ export class WriteBuffer {
   }
 
   /**
-   * The part of a page that is in the buffer, and the filter for the rest; `undefined` if the file need not be read.
-   * Searches a bounded part of the buffer, so that the event loop is not blocked. A large buffer takes several pages.
+   * Searches the buffered orders for one page of results. `remaining` is the filter with which to continue in the
+   * database, or `undefined` if that is not needed for this page. Only a bounded part of the buffer is searched, so
+   * that the event loop is not blocked; a large buffer takes several pages.
    */
   orders(filter: OrderFilter): { page: OrdersPage; remaining: OrderFilter | undefined } {
     const { after = -1, before = Number.MAX_SAFE_INTEGER } = filter;
@@ -168,7 +183,7 @@ export class WriteBuffer {
     return new Set(this.#groups.flatMap(({ cancellations }) => [...cancellations.keys()]));
   }
 
-  /** The newest answer for the key. */
+  /** The newest buffered reply for this idempotency key, if there is one. */
   answer(key: Hash128): StoredReply | undefined {
     for (const group of this.#groups.toReversed()) {
       const answer = group.answer(key);

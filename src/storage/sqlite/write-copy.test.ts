@@ -4,7 +4,7 @@ import Database from "better-sqlite3";
 import { allTables } from "./tables/sql-schema.ts";
 import { buildAnswersIndex } from "./write-copy.ts";
 
-test("the index of idempotency keys can be built without temporary files", () => {
+test("the index of idempotency keys is built in memory if SQLite cannot create temporary files", () => {
   const database = new Database(":memory:");
   database.exec(allTables);
   database.exec("DROP INDEX answers_by_key");

@@ -1,9 +1,10 @@
 /**
- * Writes a copy of another replica's state, one transaction per step.
+ * Writes a copy of another replica's state into the database, one transaction per step.
  *
- * Orders, cancellations, the journal and answers to idempotency keys are append-only. So existing rows are kept and each range
- * is appended, and the tables themselves show the copy's progress. The row in `copying` has the sum of the hashes
- * of all these rows. A state is installed only if they and its own rows add up to its state hash.
+ * Orders, cancellations, the journal and the replies stored under idempotency keys are append-only. So existing rows
+ * are kept, each received range of rows is appended, and the tables themselves show the copy's progress. The table
+ * `copying` holds the sum of the hashes of all these rows. A state is installed only if that sum, plus the hashes of
+ * the state's other rows, equals its state hash.
  *
  * A copy may continue from another replica whose state is older than the one it began with. The surplus rows are
  * removed when that state is installed.
@@ -40,23 +41,26 @@ import {
 } from "./tables/tables.ts";
 import { appendOnlyWriters, sessionAnswersWriter, stateWriter } from "./write-group.ts";
 
-/** The state at a log index, to be installed. */
+/** A copied state to install in the database, and the log entry that it belongs to. */
 export interface InstalledState {
   readonly index: LogIndex;
   readonly term: Term;
-  /** For each described table, ranges of encoded rows. A million decoded items would exceed the thread's heap. */
+  /**
+   * The encoded rows of each table that features declare, in batches. They stay encoded, because a million decoded
+   * items would exceed the thread's heap.
+   */
   readonly tables: Readonly<Record<string, readonly Uint8Array[]>>;
   readonly state: Pick<MarketState, "definition" | "counters" | "sessionAnswers">;
 }
 
-/** The copied rows do not match the state hash. They have been removed. */
+/** Thrown when the copied rows do not match the state hash. The copied rows have then been removed. */
 export class CopyMismatch extends Error {
   override readonly name = "CopyMismatch";
 }
 
 /**
- * Each step is durable when it returns, or throws without any effect: `DecodeError` if the data is malformed or does
- * not follow the existing rows, or `CopyMismatch`.
+ * Writes a state copy step by step. Each step is durable when it returns. A step throws `DecodeError`, without any
+ * effect, if the data is malformed or does not follow the existing rows. `install` may also throw `CopyMismatch`.
  */
 export interface CopyWriter {
   /** Begin a copy, or continue the one that was interrupted. */
@@ -80,7 +84,8 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
     begin: inTransaction(() => {
       if (readCopyMark(database) !== undefined) return;
       writeMark(database, ownRowsHashSum(database));
-      // Upgrade first, so that all orders of the store's own state are in the earlier index. They are never removed.
+      // Upgrade the file format before copying, so that the legacy order indexes contain only the store's own orders.
+      // Unlike copied orders, those never have to be removed.
       const state = readState(database);
       if (state === undefined || state.rules !== undefined) orderIndex.upgradeFile();
       dropAnswersIndex(database);
@@ -101,7 +106,8 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
       try {
         installState(installed);
       } catch (error) {
-        // It is unknown which rows are wrong, so the copy starts again from the store's own state.
+        // It is unknown which copied rows are wrong, so discard them all. The copy then starts again from the store's
+        // own state.
         if (error instanceof CopyMismatch) discardCopied();
         throw error;
       }
@@ -111,22 +117,26 @@ export function copyWriter(database: Database.Database, orderIndex: OrderIndexWr
 }
 
 /**
- * Keys are random, so inserts write to random pages of their index, and become slower as it grows. If the copy will
- * bring all answers, the index is dropped first and built once at the end.
+ * Drops the index of idempotency keys if the copy will bring all stored replies, so that it can be built once at the
+ * end. Keys are random, so each insert would write to a random page of the index, and get slower as it grows.
  */
 function dropAnswersIndex(database: Database.Database): void {
   if (isNewestFormat(database) && lastPosition(database, "answers") === 0)
     database.exec("DROP INDEX IF EXISTS answers_by_key");
 }
 
-/** Needs a transaction of its own, because the sort uses a temporary file: fifty megabytes for a million answers. */
+/**
+ * Builds the index of idempotency keys, if it is missing. Call it outside any transaction, because it switches SQLite
+ * to sorting in a temporary file, which takes fifty megabytes for a million keys.
+ */
 export function buildAnswersIndex(database: Database.Database): void {
   database.pragma("temp_store = FILE");
   try {
     database.exec(answersByKey);
   } catch (error) {
     if (!(error instanceof Database.SqliteError) || error.code !== "SQLITE_IOERR_GETTEMPPATH") throw error;
-    // There is no writable directory for temporary files, for example in a container that may write only its data.
+    // Sort in memory instead: there is no writable directory for temporary files, for example in a container that may
+    // write only its data.
     database.pragma("temp_store = MEMORY");
     database.exec(answersByKey);
   } finally {
@@ -135,7 +145,8 @@ export function buildAnswersIndex(database: Database.Database): void {
 }
 
 function progress(database: Database.Database): CopyProgress {
-  // Nothing is missing up to the state's own position, even if the last row is older.
+  // The store has every row up to its own state's position, so the copy can continue there even if a table's last row
+  // is older.
   const { position } = ownBounds(database);
   const after = (table: Exclude<AppendOnlyTable, "orders">): number =>
     Math.max(position, lastPosition(database, table));
@@ -147,7 +158,7 @@ function progress(database: Database.Database): CopyProgress {
   };
 }
 
-/** The extent of the store's own state. */
+/** The bounds of the state that the store had before the copy began. */
 function ownBounds(database: Database.Database): StateBounds {
   const state = readState(database);
   return state === undefined ? { nextOrder: 0, position: 0 } : countersFromColumns(state);
@@ -183,8 +194,9 @@ function stateInstaller(
   const sessionAnswers = sessionAnswersWriter(database);
   const erase = customerEraser(database);
   /**
-   * Some rows may be from before a customer was erased: the store's own, and those that were copied from an older
-   * state. They are erased only once the whole copy is verified, because the store's own state includes their texts.
+   * Applies the copied customer erasures to rows that predate them: the store's own rows, and those copied from an
+   * older state. This must wait for the transaction that verifies the whole copy, because the store's own state still
+   * includes those customers' texts.
    */
   const eraseNewly = (): void => {
     const sum = copyMarkHashSum(database);
@@ -216,7 +228,9 @@ function stateInstaller(
   };
 }
 
-/** A store never goes back behind a durable state. */
+/**
+ * Throws if the copied state is older than the store's own, because a store must never go back behind a durable state.
+ */
 function refuseOlderState(database: Database.Database, { index, state: { counters } }: InstalledState): void {
   const own = readState(database);
   if (own === undefined) return;
@@ -227,7 +241,7 @@ function refuseOlderState(database: Database.Database, { index, state: { counter
   }
 }
 
-/** Decodes the rows one at a time. */
+/** Yields the rows of one table of a copied state, decoding them one at a time. */
 function* installedRows({ tables }: InstalledState, { name, row }: Table): Iterable<unknown> {
   for (const range of tables[name] ?? []) yield* decodeRange(range, row.read);
 }
@@ -246,7 +260,7 @@ function verifyHash(sum: HashSum, installed: InstalledState): void {
 
 const tablesKeyedByPosition = ["cancellations", "journal", "answers"] as const;
 
-/** Remove all rows beyond a state with these bounds. */
+/** Deletes the copied rows that lie beyond these bounds from the append-only tables and their indexes. */
 function removeBeyond(database: Database.Database, { nextOrder: orders, position }: StateBounds): void {
   const through = Math.max(...tablesKeyedByPosition.map((table) => lastPosition(database, table)));
   if (nextOrder(database) <= orders && through <= position) return;

@@ -1,4 +1,4 @@
-/** Writes one group of rows to the tables, in one transaction. */
+/** Writes the rows of one group of log entries to the SQLite tables, in one transaction. */
 
 import type Database from "better-sqlite3";
 import { schema } from "../../app/schema.ts";
@@ -23,7 +23,10 @@ import { tableWriter } from "./tables/described-tables.ts";
 import type { NewState, SealedGroup } from "./tables/entry-group.ts";
 import { linesToJson } from "./tables/order-lines-json.ts";
 
-/** Prepares all statements once. The returned function writes a group durably, or throws without any effect. */
+/**
+ * Returns a function that writes a group of log entries durably, or throws without any effect. All its statements are
+ * prepared once.
+ */
 export function groupWriter(
   database: Database.Database,
   orderIndex: OrderIndexWriter,
@@ -70,19 +73,26 @@ export function groupWriter(
   }).immediate;
 }
 
-/** Orders must ascend by number. A second cancellation of an order throws `DecodeError`. */
+/**
+ * Returns a row writer for each append-only table. Orders must be added in ascending order of number. A second
+ * cancellation of the same order throws `DecodeError`.
+ */
 export function appendOnlyWriters(
   database: Database.Database,
   orderIndex: OrderIndexWriter,
 ): { readonly [Table in AppendOnlyTable]: RowWriter<AppendOnlyRows[Table]> } {
-  // A small number is cheaper to bind than a string, and the more frequent values are not bound at all.
+  // Let SQL produce the texts for `side` and `shape` from a flag, because a small number is cheaper to bind than a
+  // string. The usual values are passed as null, which `bulkInsert` does not bind at all.
   const [side, shape] = ["iif(?, 'sell', 'buy')", "iif(?, 'lines', 'single')"];
   const orders = bulkInsert(database, "orders", ["?", "?", side, shape, "?", "?", "?", "?", "?"]);
   const cancel = database.prepare("INSERT INTO cancellations VALUES (?, ?, ?) ON CONFLICT DO NOTHING");
   const answers = bulkInsert(database, "answers", Array(7).fill("?"));
   const batch = database.prepare("INSERT INTO batches VALUES (?, ?)");
   const record = bulkInsert(database, "journal", ["?", "?", "?"]);
-  /** Consecutive orders that were placed with the same API key share their journal entries. */
+  /**
+   * The previous journal row's entries and their JSON, cached because consecutive orders placed with the same API key
+   * share one array of entries.
+   */
   let last = { entries: [] as JournalRow["entries"], text: "[]" };
   const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
   const addKey = database.prepare("INSERT OR IGNORE INTO journal_keys VALUES (?, ?)");
@@ -166,7 +176,9 @@ export function appendOnlyWriters(
   };
 }
 
-/** The last columns of both answer tables. */
+/**
+ * The values of the columns that the tables `answers` and `session_answers` have in common, and that come last in both.
+ */
 function answerColumns({ body, tick, outcome }: StoredReply) {
   return [
     hashToBlob(body),
@@ -188,7 +200,10 @@ export function sessionAnswersWriter(database: Database.Database): RowWriter<Sto
   };
 }
 
-/** When the market adopts newer rules, the file is upgraded to the newest format in the same transaction. */
+/**
+ * Returns a function that writes the state's log index and counters. If the market has adopted a rules version above 1,
+ * it also upgrades the file to the newest format, in the same transaction.
+ */
 export function stateWriter(
   database: Database.Database,
   orderIndex: OrderIndexWriter,

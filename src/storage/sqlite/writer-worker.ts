@@ -1,8 +1,9 @@
 /**
- * The writer's thread, the only one that writes to the file. It executes its calls in order, one transaction each.
+ * The SQLite store's writer thread, the only thread that writes to the database. It executes its calls in order, one
+ * transaction each.
  *
- * A full disk is not a failure, because the log has all of the data. The transaction is retried every `retryMs`
- * until it succeeds, and later calls wait.
+ * A full disk is not a failure, because the log has all of the data. The transaction is retried every `retryMs` until
+ * it succeeds, and later calls wait.
  */
 
 import { parentPort, workerData } from "node:worker_threads";
@@ -38,10 +39,13 @@ export interface WriterOptions extends DatabaseOptions {
   readonly pagesMax?: Int32Array<SharedArrayBuffer> | undefined;
 }
 
-/** The result of a copy's step. */
+/** The result of one step of copying another replica's state. */
 export interface CopyStep {
   readonly progress: CopyProgress;
-  /** Why the data from the other replica was refused. Nothing of it was kept; the progress may be back at the start. */
+  /**
+   * Why the data from the other replica was refused, if it was. None of that data was kept, and `progress` may be back
+   * at the start.
+   */
   readonly refused: string | undefined;
 }
 
@@ -51,7 +55,10 @@ const port = present(parentPort, "the thread that started the writer");
 const { data: options } = workerData as ThreadData<WriterOptions>;
 const report = (message: ThreadReport): void => port.postMessage(message);
 
-/** The pause between two steps while the revenue sums or the search index are behind, so that groups and other threads come first. */
+/**
+ * The pause between two catch-up steps of the revenue sums or the search index. It gives priority to writing new
+ * entries, and to other threads.
+ */
 const catchUpPauseMs = 50;
 
 const waitingCalls: Call[] = [];
@@ -65,11 +72,15 @@ let isFull = false;
 let retry: NodeJS.Timeout | undefined;
 
 const calls = {
-  /** Open the file and return the extent of its state. This is the first call. */
+  /**
+   * Opens the database, and returns its last log index, the size of its state, and whether a state copy is unfinished.
+   * This must be the first call.
+   */
   open(): { readonly index: LogIndex; readonly size: StateSize; readonly copying: boolean } {
     database ??= openForWriting(options);
     prepare(database);
-    // From here on no order waits for this thread, unless the write buffer is full.
+    // Now that the database is open, this thread can have a low priority: no order waits for it, unless the write
+    // buffer is full.
     lowerThreadPriority();
     const state = readState(database);
     const index = logIndex(state?.log_index ?? 0);
@@ -81,7 +92,7 @@ const calls = {
   },
   write(group: SealedGroup): void {
     writeGroup(group);
-    // The write-ahead log still has the pages with an erased customer's texts.
+    // After an erasure, truncate the write-ahead log, because it still has old pages with the erased customer's texts.
     const [erasure] = erasuresIn(group.journal);
     if (erasure !== undefined && database !== undefined) checkpoint(database, "TRUNCATE");
     planCatchUp();
@@ -93,12 +104,13 @@ const calls = {
       copy.install(state);
       const opened = present(database, "an open file");
       prepare(opened);
-      // The copy may have erased customers.
+      // Truncate the write-ahead log, because installing the copy may have erased customers whose texts are still in
+      // it.
       checkpoint(opened, "TRUNCATE");
     }),
 };
 
-/** All calls, including those that only this thread makes. */
+/** The calls that the store can make, plus `catchUp`, which this thread queues for itself. */
 const allCalls = {
   ...calls,
   catchUp(): void {
@@ -109,7 +121,10 @@ const allCalls = {
   },
 };
 
-/** The step is queued as a call that nobody waits for, so that it is retried on a full disk like any other. */
+/**
+ * Schedules a catch-up step if the revenue sums or the search index are behind. The step is queued as a call that
+ * nobody waits for, so that it is retried on a full disk like any other.
+ */
 function planCatchUp(): void {
   if (!revenue.isBehind && !search.isBehind) return;
   catchUpTimer ??= setTimeout(() => {
@@ -131,11 +146,12 @@ function copyStep(step: () => void): CopyStep {
 }
 
 /**
- * Creates the writers. This is needed again after a failed transaction or a copy, because the writers may hold rows
- * that the file no longer has.
+ * Creates the objects that write tables and indexes. They must be recreated after a failed transaction or a state copy,
+ * because they may hold rows in memory that the database no longer has.
  */
 function prepare(opened: Database.Database): void {
-  // Shared by both writers, because it keeps the progress of merges in memory.
+  // The group writer and the copy writer must share one index writer, because it keeps the progress of merges in
+  // memory.
   const orderIndex = orderIndexWriter(opened);
   revenue = revenueWriter(opened);
   search = searchWriter(opened);
@@ -184,8 +200,8 @@ function setFull(full: boolean): void {
 }
 
 /**
- * Move the write-ahead log's contents into free pages of the database. The log can then be reused from its start
- * without new space.
+ * Copies the contents of SQLite's write-ahead log into the database, ignoring errors. The write-ahead log can then be
+ * reused from its start, without needing new disk space.
  */
 function checkpoint(opened: Database.Database, mode: "PASSIVE" | "TRUNCATE" = "PASSIVE"): void {
   try {
@@ -198,7 +214,7 @@ function checkpoint(opened: Database.Database, mode: "PASSIVE" | "TRUNCATE" = "P
 function close(): void {
   clearTimeout(catchUpTimer);
   clearTimeout(retry);
-  // Merges the write-ahead log into the database file, if there is space.
+  // Closing also merges the write-ahead log into the database file, if there is space.
   database?.close();
   port.close();
 }
@@ -206,7 +222,8 @@ function close(): void {
 function fail(error: unknown): void {
   waitingCalls.length = 0;
   clearTimeout(catchUpTimer);
-  // Any other error is a broken invariant. Rethrowing it ends the thread with an error, which stops the replica.
+  // An error other than an `OperatingFailure` means a bug. Rethrowing it ends the thread with an error, which stops the
+  // replica.
   if (!(error instanceof OperatingFailure)) throw error;
   report(failedReport(error));
   port.close();

@@ -36,7 +36,7 @@ function check<Table extends AppendOnlyTable>(
   return checkRange(table, encodeRange(rows, rowFormats[table].write, 1e9), cursor, counters);
 }
 
-/** Checks the table in ranges of seven rows. Returns the last cursor. */
+/** Passes the rows to `checkRange` in ranges of seven. Returns the cursor after the last range. */
 function checkAll<Table extends AppendOnlyTable>(
   table: Table,
   rows: readonly AppendOnlyRows[Table][],
@@ -95,7 +95,7 @@ const damages: { readonly [Table in AppendOnlyTable]: Readonly<Record<string, Ap
   },
 };
 
-test("damaged rows are refused", () => {
+test("checkRange refuses copied rows that are missing, duplicated, out of order, or inconsistent with the copied state", () => {
   const refused = <Table extends AppendOnlyTable>(table: Table): void => {
     for (const [what, rows] of Object.entries<AppendOnlyRows[Table][]>(damages[table]))
       assert.throws(() => check(table, rows), DecodeError, `${table} with ${what}`);
@@ -106,11 +106,11 @@ test("damaged rows are refused", () => {
   refused("journal");
 });
 
-test("answers from before the start of the range are refused", () => {
+test("checkRange refuses a stored reply whose position is not after the range's cursor", () => {
   assert.throws(() => check("answers", answers, answers[0]?.position), DecodeError);
 });
 
-test("a range with extra or missing bytes is refused", async () => {
+test("checkRange refuses an encoded range of rows with an extra or a missing byte", async () => {
   for (const table of ["orders", "answers"] as const) {
     const bytes = await frozen.rows(table, 0, 1e9);
     for (const bad of [Uint8Array.of(...bytes, 0), bytes.subarray(0, -1)])

@@ -29,14 +29,17 @@ const checks: {
   answers({ position, tick, outcome }, { ticks, nextOrder }) {
     if (tick > ticks)
       throw new DecodeError(
-        `the answer at position ${position} is from tick ${tick}, which is later than the copied state`,
+        `the stored reply at position ${position} is from tick ${tick}, which is later than the copied state`,
       );
     if (outcome.kind === "reply" || outcome.number < nextOrder) return;
-    throw new DecodeError(`the answer at position ${position} names an order that does not exist`);
+    throw new DecodeError(`the stored reply at position ${position} names an order that does not exist`);
   },
 };
 
-/** Returns the cursor (storage/store/row-ranges.ts) after the range. Throws `DecodeError` with a description of the problem. */
+/**
+ * Checks one range of copied rows, and returns the cursor for the next range (storage/store/row-ranges.ts). Throws
+ * `DecodeError` with a description of the problem if a row is invalid.
+ */
 export function checkRange<Table extends AppendOnlyTable>(
   table: Table,
   range: Uint8Array,
@@ -49,7 +52,7 @@ export function checkRange<Table extends AppendOnlyTable>(
   return readRange(table, range, cursor, (row) => {
     const { position } = row;
     if (position <= before || position > counters.position)
-      throw new DecodeError(`among the ${table}, the row at position ${position} is out of order`);
+      throw new DecodeError(`the row at position ${position} of the table ${table} is out of order`);
     before = position;
     checks[table](row, counters);
     if (!("number" in row)) return;

@@ -1,4 +1,4 @@
-/** The client side of a state copy: a connection to one source, with one request at a time. */
+/** The client side of copying a replica's state: a connection to one source replica, with one request at a time. */
 import { assert } from "../../lib/assert.ts";
 import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
@@ -8,17 +8,20 @@ import { connectTo } from "../../lib/net/secure-link.ts";
 import { type CopyReply, type CopyRequest, copyReplies, copyRequests } from "../../protocol/copy.ts";
 import { type Hello, helloFrame } from "../../protocol/hello.ts";
 
-/** A source that has not answered within this time, connecting included, is abandoned for the next one. */
+/**
+ * How long the client waits for a source replica's answer, including the time to connect, before it tries the next
+ * replica.
+ */
 const answerTimeoutMs = 5_000;
 /**
- * The timeout for asking the leader what it has archived. A follower that waited longer could not write the archive in
- * time.
+ * How long a follower waits when it asks the leader which segments it has archived. If it waited longer, it could not
+ * archive the entries itself in time.
  */
 const archivedTimeoutMs = 300;
 
 /**
- * The source cannot continue the copy. `damaged`: it sent invalid data, which an operator must hear of. Otherwise it
- * is unreachable, silent or refuses, and may serve a later attempt.
+ * Thrown when a source replica cannot continue the copy. If `damaged` is true, it sent invalid data, and the operator
+ * must be told. Otherwise it was unreachable, silent or refused, and may serve a later attempt.
  */
 export class SourceFailed extends Error {
   override readonly name = "SourceFailed";
@@ -38,7 +41,9 @@ export class CopyClient {
   readonly #abort = (): void => this.close();
   #pending: PromiseWithResolvers<CopyReply> | undefined;
 
-  /** Connects and sends the hello. Aborting `signal` closes the connection. */
+  /**
+   * Connects to the source replica, and identifies this process with `hello`. Aborting `signal` closes the connection.
+   */
   constructor(source: ServiceAddress, hello: Hello, signal: AbortSignal) {
     const frame = (kind: number, body: ByteReader): void => this.#received(kind, body);
     const closed = (error: Error | undefined): void => this.#lost(error);
@@ -49,7 +54,10 @@ export class CopyClient {
     signal.addEventListener("abort", this.#abort);
   }
 
-  /** Rejects with `SourceFailed` unless an answer of this kind arrives in time. */
+  /**
+   * Sends a request, and returns its answer. Rejects with `SourceFailed` unless an answer of the expected `kind`
+   * arrives in time.
+   */
   async ask<Kind extends "state" | "rows" | "rules" | "archived">(
     request: CopyRequest,
     kind: Kind,
@@ -116,8 +124,8 @@ async function queryRulesVersion(link: CopyClient): Promise<number> {
 }
 
 /**
- * The keys of the segments that a replica has recently archived. Empty if the replica is unknown, slow, or of an older
- * version.
+ * Asks a replica for the object keys of the log segments that it has recently archived. The result is empty if that
+ * replica is unknown, slow, or runs an older version.
  */
 export async function archivedBy(peer: ServiceAddress | undefined, hello: Hello): Promise<readonly string[]> {
   if (peer === undefined) return [];

@@ -16,7 +16,7 @@ import {
 } from "./copy.test-support.ts";
 import { copyState } from "./copy-state.ts";
 
-/** A copy of `frozen` that changes its orders when they are read. */
+/** Wraps a snapshot so that the orders read from it are altered by `change`. */
 function changingOrders(frozen: Snapshot, change: (orders: OrderRow[]) => OrderRow[]): Snapshot {
   return {
     ...frozen,
@@ -35,7 +35,7 @@ const damages: Readonly<Record<string, (orders: OrderRow[]) => OrderRow[]>> = {
   "the orders end early": () => [],
 };
 for (const [what, change] of Object.entries(damages)) {
-  test(`a source where ${what} is reported by name and skipped`, async (t) => {
+  test(`a state copy warns about a source replica in which ${what}, and copies from another replica instead`, async (t) => {
     const model = storeOf(50);
     const damaged = await openSource(
       t,
@@ -56,7 +56,7 @@ for (const [what, change] of Object.entries(damages)) {
 const otherTimes = (orders: OrderRow[]): OrderRow[] =>
   orders.map((order) => ({ ...order, at: order.at + 1 }));
 
-test("rows that do not match the state's hash are not installed, and are copied again from another source", async (t) => {
+test("copied rows that do not match the state's hash are not installed, and are copied again from another replica", async (t) => {
   const model = storeOf(50);
   const damaged = await openSource(
     t,
@@ -72,7 +72,7 @@ test("rows that do not match the state's hash are not installed, and are copied 
   assert.match(warning?.message ?? "", /order-2 cannot be copied: the copy is refused/);
 });
 
-test("if the rows match no source's hash, the copy fails with a wrong-data error", async (t) => {
+test("a state copy fails with a wrong-data error if every source replica sends rows that do not match its state hash", async (t) => {
   const model = storeOf(50);
   const damaged = withAlteredSnapshots(model, (frozen) => changingOrders(frozen, otherTimes));
   const sources = [await openSource(t, 2, damaged), await openSource(t, 3, damaged)];

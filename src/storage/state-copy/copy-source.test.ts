@@ -36,8 +36,8 @@ function refused(error: unknown): boolean {
 }
 
 /**
- * Connects as a copier, sends these requests at once, and `afterwards` on the first answer. Resolves when
- * disconnected.
+ * Connects to the source as a copying client, and sends all `requests` at once. When the first answer arrives, sends
+ * the requests in `afterwards`. Resolves when the source has closed the connection.
  */
 async function sayAll(
   t: TestContext,
@@ -61,7 +61,7 @@ async function sayAll(
   await closed;
 }
 
-test("a replica reports the segments that it has archived, and an unreachable replica yields an empty list", async (t) => {
+test("asking a replica for its archived segments returns their keys, or an empty list if it is unreachable", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const source = await openSource(t, 2, storeOf(1), { archived: () => ["a", "b"] });
   assert.deepEqual(await archivedBy(source.address, copierHello), ["a", "b"]);
@@ -69,7 +69,7 @@ test("a replica reports the segments that it has archived, and an unreachable re
   assert.deepEqual(await archivedBy(source.address, copierHello), []);
 });
 
-test("a state is sent in parts, and its rows in ranges up to the last one", async (t) => {
+test("a source replica sends its state in several parts, then rows from any cursor, and an empty range after the last row", async (t) => {
   const store = storeOf(100);
   const link = linkTo(t, await openSource(t, 2, store));
   let part = await link.ask(begin, "state");
@@ -97,7 +97,7 @@ test("a state is sent in parts, and its rows in ranges up to the last one", asyn
   }
 });
 
-test("a third concurrent copier is refused until another one is gone and its snapshot released", async (t) => {
+test("a replica serves two state copies at once, and refuses a third until one client has disconnected", async (t) => {
   const model = storeOf(10);
   const closed = Promise.withResolvers<void>();
   const store = withAlteredSnapshots(model, (frozen) => ({
@@ -117,7 +117,7 @@ test("a third concurrent copier is refused until another one is gone and its sna
   await linkTo(t, source).ask(begin, "state");
 });
 
-test("a copy is refused by a store that is empty, behind, or being copied into", async (t) => {
+test("a replica refuses to be copied if its store is empty, is behind the requested index, or is itself receiving a copy", async (t) => {
   const asked = { kind: "begin", atLeast: logIndex(11) } as const;
   const behind = await openSource(t, 2, storeOf(10));
   await assert.rejects(linkTo(t, behind).ask(asked, "state"), refused);
@@ -129,7 +129,7 @@ test("a copy is refused by a store that is empty, behind, or being copied into",
   await assert.rejects(linkTo(t, copying).ask(begin, "state"), refused);
 });
 
-test("a failure of the store is reported with its code", async (t) => {
+test("if the source's store fails during a state copy, the client gets a refusal with the failure's code", async (t) => {
   const store = withAlteredSnapshots(storeOf(10), (frozen) => ({
     ...frozen,
     rows: () => Promise.reject(new OperatingFailure("storage", "The view is over.")),
@@ -145,18 +145,18 @@ for (const [what, requests] of [
   ["asks for answers before it began", [{ kind: "answers", cursor: 0 }]],
   ["asks for more of a state before it began", [{ kind: "more" }]],
 ] as const) {
-  test(`a copier that ${what} is disconnected`, async (t) => {
+  test(`a source replica disconnects a copying client that ${what}`, async (t) => {
     await sayAll(t, await openSource(t, 2, storeOf(10)), requests);
   });
 }
 
-test("a copier that sends a request before the last one is answered is disconnected", async (t) => {
+test("a source replica disconnects a copying client that sends a request before the previous one is answered", async (t) => {
   const source = await openSource(t, 2, storeOf(10), { partBytes: 1_000_000 });
   const first: CopyRequest = { kind: "orders", cursor: 0 };
   await sayAll(t, source, [begin], [first, first]);
 });
 
-test("a copier that sends no requests is disconnected", async (t) => {
+test("a source replica disconnects a copying client that stays idle for the timeout", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const socket = new Socket();
   t.after(() => socket.destroy());
@@ -169,7 +169,7 @@ test("a copier that sends no requests is disconnected", async (t) => {
   assert.equal(socket.destroyed, true);
 });
 
-test("closing a source waits for running reads and releases its snapshot", async (t) => {
+test("closing the copy server waits for running reads of a snapshot, and then releases that snapshot", async (t) => {
   const reading = Promise.withResolvers<void>();
   const gate = Promise.withResolvers<void>();
   const done: string[] = [];

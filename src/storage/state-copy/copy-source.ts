@@ -1,8 +1,8 @@
 /**
- * The server side of a state copy: sends the state of this replica's store at one log index, while the replica keeps
- * working. The store reads and encodes the rows without delaying answers to clients; only items and sessions are
- * encoded here. Each part is made on request, so a slow copier costs nothing but the snapshot that the store holds
- * for it.
+ * The server side of a state copy: sends the state of this replica's store at one log index to a *copier* (another
+ * replica, or a backup), while this replica keeps working. The store reads and encodes the append-only rows without
+ * delaying answers to clients; only items and sessions are encoded here. Each part is made on request, so a slow copier
+ * costs nothing but the snapshot that the store holds for it.
  */
 
 import { schema } from "../../app/schema.ts";
@@ -23,9 +23,13 @@ export const copySourceLimits = {
   copies: 2,
   /** Approximate size of one part of the state. The market's definition is never split. */
   partBytes: 1024 * 1024,
-  /** Approximate size of one range of rows, which has at least one row. */
+  /**
+   * The approximate size of one reply with rows of an append-only table. A reply has at least one row, if any is left.
+   */
   rangeBytes: 512 * 1024,
-  /** A copier that sends no request for this long is disconnected, so that the store can release its snapshot. */
+  /**
+   * A copying client that sends no request for this long is disconnected, so that the store can release its snapshot.
+   */
   idleMs: 30_000,
 } as const;
 
@@ -33,7 +37,7 @@ export interface CopySourceOptions {
   readonly store: Pick<Store, "flush" | "flushed" | "openSnapshot">;
   /** The newest version of the rules that this replica and every process connected to it support. */
   readonly knownRules: () => number;
-  /** The keys of the segments that this replica has recently written into its archive. */
+  /** Returns the object keys of the log segments that this replica has recently written into its archive. */
   readonly archived?: () => readonly string[];
   /** Lets tests use smaller parts than `copySourceLimits` does. */
   readonly partBytes?: number;
@@ -51,7 +55,7 @@ export class CopySource {
     this.#options = { partBytes, rangeBytes, archived: () => [], ...options };
   }
 
-  /** Takes over a connection after a copier's hello. */
+  /** Takes over a new connection whose first message has identified the peer as a client that copies state. */
   accept(connection: Connection): Acceptor {
     const link = new CopierLink(connection, this.#options, () => this.#admit(link));
     this.#links.add(link);
@@ -59,7 +63,7 @@ export class CopySource {
     return link;
   }
 
-  /** Whether this copier may begin a copy now. */
+  /** Takes one of the limited slots for concurrent copies, until `link` is released. Returns false if none is free. */
   #admit(link: CopierLink): boolean {
     if (this.#copies >= copySourceLimits.copies) return false;
     this.#copies++;
@@ -73,7 +77,7 @@ export class CopySource {
   }
 }
 
-/** The connection to one copier, and the store's snapshot that it copies. */
+/** The connection to one copying client, together with the snapshot of the store that this client is copying. */
 class CopierLink implements Acceptor {
   readonly #connection: Connection;
   readonly #options: Required<CopySourceOptions>;
@@ -124,7 +128,7 @@ class CopierLink implements Acceptor {
   closed(): void {
     this.#closed = true;
     clearTimeout(this.#idleTimer);
-    // While the store reads the snapshot it cannot be released; `#answered` does it then.
+    // The snapshot cannot be released while a request is reading it. In that case, `#answered` releases it later.
     if (!this.#answering) this.#release();
   }
 
@@ -159,7 +163,8 @@ class CopierLink implements Acceptor {
     const { store } = this.#options;
     const refused = { kind: "refused", code: "unavailable" } as const;
     if (!this.#admit()) return refused;
-    // Copiers repeat this request until the index is reached, so check the index before making a snapshot.
+    // Check the log index before opening a snapshot, because clients repeat this request until the store has reached
+    // that index.
     await store.flush();
     if (store.flushed < atLeast) return refused;
     // Rejects if the store is empty or is itself being copied into.
@@ -193,8 +198,8 @@ class CopierLink implements Acceptor {
       return;
     }
     this.#idleTimer.refresh();
-    // One answer at a time stays far below the limit of the connection's queue, so a failed send means a lost
-    // connection.
+    // Close the connection if the send fails. That can only mean that it is lost, because one answer at a time stays
+    // far below the limit of its queue.
     if (!this.#connection.send<unknown>(copyReplies[answer.kind], answer)) this.#connection.close();
   }
 

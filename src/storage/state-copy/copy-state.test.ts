@@ -25,7 +25,10 @@ async function orderCount(store: Store): Promise<number> {
   return (await store.load()).state?.counters.nextOrder ?? 0;
 }
 
-/** A source of `store` that calls `act` before it reads each range of orders, with the number of earlier ranges. */
+/**
+ * Serves copies of `store`, and calls `act` before reading each range of orders. `act` gets the number of ranges read
+ * so far.
+ */
 function watchedSource(
   t: TestContext,
   id: number,
@@ -43,7 +46,7 @@ function watchedSource(
   return openSource(t, id, watched);
 }
 
-test("a copy in many small ranges equals the source's state", async (t) => {
+test("copying a replica's state in many small ranges produces a store that equals the source", async (t) => {
   const model = storeOf(entries);
   const source = await openSource(t, 2, model);
   const store = openMemoryStore();
@@ -65,7 +68,7 @@ test("a copy in many small ranges equals the source's state", async (t) => {
   ]);
 });
 
-test("a replica that fell behind keeps its rows and copies only the missing ones", async (t) => {
+test("a replica that fell behind keeps its own rows during a state copy, and fetches only the missing ones", async (t) => {
   const feed = new SampleEntries();
   const model = openMemoryStore();
   const store = openMemoryStore();
@@ -79,7 +82,7 @@ test("a replica that fell behind keeps its rows and copies only the missing ones
   assert.equal(counted.orders, (await orderCount(model)) - before);
 });
 
-test("when a source fails midway, another one continues and no row is copied twice", async (t) => {
+test("when the source replica fails during a state copy, another one continues it, and no order is copied twice", async (t) => {
   const feed = new SampleEntries();
   const first = openMemoryStore();
   const second = openMemoryStore();
@@ -101,7 +104,7 @@ test("when a source fails midway, another one continues and no row is copied twi
   );
 });
 
-test("an aborted copy rejects with the signal's reason, and a later one resumes it", async (t) => {
+test("an aborted state copy rejects with the abort reason, and the next copy resumes where it stopped", async (t) => {
   const model = storeOf(entries);
   const store = openMemoryStore();
   const counted = countingStore(store);
@@ -122,7 +125,7 @@ test("an aborted copy rejects with the signal's reason, and a later one resumes 
   assert.equal(counted.orders, await orderCount(model));
 });
 
-test("a copy can be aborted during the pause between two rounds", async () => {
+test("a state copy can be aborted while it keeps retrying an unreachable replica", async () => {
   const listener = await Listener.open({ host: "127.0.0.1", port: 0 }, () => ({ frame() {}, closed() {} }));
   const { port } = listener;
   await listener.close();
@@ -133,7 +136,7 @@ test("a copy can be aborted during the pause between two rounds", async () => {
   await assert.rejects(copying, /enough/);
 });
 
-test("a source that is behind refuses, and is copied once it has caught up", async (t) => {
+test("a source replica that is behind the requested log index refuses the copy, and is copied once it has caught up", async (t) => {
   const feed = new SampleEntries();
   const model = openMemoryStore();
   feed.append(10, model);
@@ -157,7 +160,7 @@ test("a source that is behind refuses, and is copied once it has caught up", asy
   await assertSame(copy, model);
 });
 
-test("if a source's state is older than the rows copied so far, the newer rows are removed", async (t) => {
+test("if a state copy continues from a replica with an older state, the newer rows copied so far are removed", async (t) => {
   const feed = new SampleEntries();
   const [old, model] = [openMemoryStore(), openMemoryStore()];
   feed.append(100, old, model);
@@ -174,7 +177,7 @@ test("if a source's state is older than the rows copied so far, the newer rows a
   await assertSame(store, old);
 });
 
-test("the copy is the state at its index, regardless of later orders at the source", async (t) => {
+test("a copied state is the source's state at the start of the copy, even if the source takes orders meanwhile", async (t) => {
   const feed = new SampleEntries();
   const [model, busy] = [openMemoryStore(), openMemoryStore()];
   feed.append(100, model, busy);
@@ -186,7 +189,7 @@ test("the copy is the state at its index, regardless of later orders at the sour
   await assertSame(store, model);
 });
 
-test("a failure of the store ends the copy", async (t) => {
+test("a state copy fails with the receiving store's error if that store cannot write the rows", async (t) => {
   const source = await openSource(t, 2, storeOf(50));
   const store = openMemoryStore();
   const full: CopyStateOptions["store"] = {
@@ -228,7 +231,7 @@ test("of three replicas that copy from one source, two copy at once and the thir
   for (const store of stores) await assertSame(store, model);
 });
 
-test("a source that does not answer is abandoned for the next one", async (t) => {
+test("a state copy moves on to the next replica if the first does not answer within five seconds", async (t) => {
   const heard = Promise.withResolvers<void>();
   const silent = await Listener.open({ host: "127.0.0.1", port: 0 }, () => ({
     frame: () => heard.resolve(),

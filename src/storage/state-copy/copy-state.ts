@@ -1,8 +1,9 @@
 /**
  * Copies another replica's state into this replica's store. This is needed when no log holds the entries that this
- * replica lacks, or when its store was lost. Sources are tried in turn until a copy is complete. Orders,
- * cancellations, the journal and answers to client keys never change, so the rows already stored are kept, whichever source they
- * came from, and the next source is asked only for the rest.
+ * replica lacks, or when its store was lost. The other replicas (the *sources*) are tried in turn until a copy is
+ * complete. Orders, cancellations, the journal and the replies stored under idempotency keys are append-only. So the
+ * rows that are already stored are kept, whichever source they came from, and the next source is asked only for the
+ * rest.
  */
 
 import { setTimeout } from "node:timers/promises";
@@ -24,11 +25,14 @@ import { checkRange } from "./copied-row-checks.ts";
 import { CopyClient, SourceFailed } from "./copy-client.ts";
 
 const copyLimits = {
-  /** Pause after every source was tried. */
+  /** The pause after all source replicas have been tried, before trying them again. */
   pauseMs: 200,
-  /** A source that sent invalid data is skipped for this long. */
+  /** How long a source replica is skipped after it has sent invalid data. */
   damagedPauseMs: 60_000,
-  /** A larger state is rejected. The market's own limits keep real states far smaller. */
+  /**
+   * The largest encoded state that is accepted from a source replica. The market's own limits keep real states far
+   * smaller.
+   */
   stateBytes: 512 * 1024 * 1024,
 } as const;
 
@@ -38,9 +42,9 @@ export type CopyEvent = Extract<
 >;
 
 export interface CopyStateOptions {
-  /** The other replicas as they are known now. */
+  /** Returns the current addresses of the other replicas. */
   readonly peers: () => readonly ServiceAddress[];
-  /** The greeting to send, which has the role `copier`. */
+  /** The first message of each connection, which identifies this process. Its role must be `copier`. */
   readonly hello: Hello;
   readonly store: Pick<Store, "flush" | "flushed" | "beginCopy">;
   /** The lowest log index that the copied state must include. */
@@ -58,12 +62,11 @@ export interface CopiedState {
 }
 
 /**
- * Resolves once the store holds another replica's state, and retries without limit until then. From the call on,
- * nothing else may append to the store. After a rejection nothing is running any more, and a later call resumes the
- * copy.
+ * Copies another replica's state into the store, retrying without limit until that succeeds. Once this is called,
+ * nothing else may append to the store. After a rejection no work is still running, and a later call resumes the copy.
  *
- * Rejects with the signal's reason when aborted, and with the store's own failure. Rejects with `wrong-data` if the
- * stored rows do not match the state of any source: then the rows from before the copy are wrong, and the store must be
+ * Rejects with the abort reason of `signal`, or with the store's own failure. Rejects with `wrong-data` if the stored
+ * rows do not match the state of any source: then the rows from before the copy are wrong, and the store must be
  * quarantined.
  */
 export async function copyState(options: CopyStateOptions): Promise<CopiedState> {
@@ -92,7 +95,7 @@ class StateCopy {
   readonly #options: CopyStateOptions;
   /** The names of sources that sent invalid data, and when to try them again (monotonic milliseconds). */
   readonly #damagedUntil = new Map<string, number>();
-  /** The names of sources whose state does not match the stored rows. */
+  /** The names of the source replicas whose state hash did not match the rows in this store. */
   readonly #mismatched = new Set<string>();
 
   constructor(options: CopyStateOptions) {
@@ -129,13 +132,16 @@ class StateCopy {
     const copied = await fetchState(link, atLeast);
     if (copied.index < atLeast) throw new SourceFailed("is behind", false);
     const { counters } = copied.state;
-    // A new copy for each source, because after a mismatch the store discards rows.
+    // Call `beginCopy` again for each source replica, because the store discards the copied rows after a hash mismatch.
     const copy = await store.beginCopy();
     const event = { from: source.name, position: counters.position } as const;
     onEvent({ kind: "snapshot-started", ...event });
     const orders = await fetchRows(link, copy, "orders", copied.state);
     if (orders < counters.nextOrder) {
-      throw new SourceFailed(`its orders end at ${orders}, not at ${counters.nextOrder}`, true);
+      throw new SourceFailed(
+        `its orders end before number ${orders}, but its state says that the next order number is ${counters.nextOrder}`,
+        true,
+      );
     }
     await fetchRows(link, copy, "cancellations", copied.state);
     if (rulesOf(counters.rules).keepsJournal) await fetchRows(link, copy, "journal", copied.state);
@@ -154,7 +160,8 @@ class StateCopy {
     try {
       await copy.install(index, term, state);
     } catch (error) {
-      // The wrong rows may come from any of the sources, or from before the copy.
+      // After a hash mismatch, the wrong rows may have come from any source, or may predate the copy. So give up only
+      // when every source has been tried.
       if (!isWrongData(error)) throw error;
       this.#mismatched.add(source.name);
       if (this.#options.peers().every(({ name }) => this.#mismatched.has(name))) throw error;
@@ -206,7 +213,7 @@ async function fetchRows(
       const { rows } = await link.ask({ kind: table, cursor }, "rows");
       const next = decodeFromSource(() => checkRange(table, rows, cursor, counters, skipped));
       await writing;
-      // An empty range: there are no more rows.
+      // The cursor did not move, so the range was empty: the table has no more rows.
       if (next === cursor) break;
       writing = checkedWrite(copy.add(table, rows));
       // A failure is handled where `writing` is awaited; without this, Node would report an unhandled rejection.
@@ -219,7 +226,10 @@ async function fetchRows(
   return cursor;
 }
 
-/** Decodes a source's bytes. Invalid bytes make the source fail as damaged. */
+/**
+ * Runs `read`, which decodes bytes from a source replica. A `DecodeError` is rethrown as a `SourceFailed` that marks
+ * the source as damaged.
+ */
 function decodeFromSource<T>(read: () => T): T {
   try {
     return read();
@@ -229,7 +239,10 @@ function decodeFromSource<T>(read: () => T): T {
   }
 }
 
-/** Waits until the store has written a source's rows. Rows that the store rejects make the source fail as damaged. */
+/**
+ * Waits until the store has written rows from a source replica. If the store rejects them, throws a `SourceFailed` that
+ * marks the source as damaged.
+ */
 async function checkedWrite(writing: Promise<void>): Promise<void> {
   try {
     await writing;

@@ -1,4 +1,6 @@
-/** Copy sources on real sockets, and stores that record what copies do with them. */
+/**
+ * Test helpers for state copies: source replicas on real sockets, and stores that record what a copy does with them.
+ */
 
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
@@ -22,7 +24,7 @@ const host = "127.0.0.1";
 const cluster = "c";
 export const copierHello: Hello = { cluster, role: "copier", name: "order-1", id: 1, incarnation: 1 };
 
-/** Appends the entries of a sample market, the same for every instance. */
+/** Appends the log entries of a sample market to stores. Every instance produces the same entries. */
 export class SampleEntries {
   readonly #entries: Iterator<RowChanges> = sampleEntries({ seed: 1, ordersPerEntry: 20 });
   #index = 0;
@@ -40,7 +42,7 @@ export class SampleEntries {
   }
 }
 
-/** A store with this many entries. */
+/** Creates a memory store that contains this many sample log entries. */
 export function storeOf(entries: number): Store {
   const store = openMemoryStore();
   new SampleEntries().append(entries, store);
@@ -49,7 +51,7 @@ export function storeOf(entries: number): Store {
 
 type SourceStore = CopySourceOptions["store"];
 
-/** The same store, with `change` applied to its snapshots. */
+/** Wraps a store so that every snapshot it opens is passed through `change`. */
 export function withAlteredSnapshots(
   store: SourceStore,
   change: (frozen: Snapshot) => Snapshot,
@@ -146,7 +148,7 @@ export function copyOptions(
     atLeast: logIndex(1),
     onEvent: (event) => events.push(event),
     signal: new AbortController().signal,
-    // With this, the copy always begins with the first source.
+    // A constant instead of a random number, so that the copy always begins with the first source.
     random: () => 0,
     events,
     ...options,
@@ -158,7 +160,7 @@ export function ordersOf(rows: Uint8Array): OrderRow[] {
   return Array.from({ length: reader.varint() }, () => orderRow.read(reader));
 }
 
-/** Sorts the rows, because tables have no order of their own. */
+/** Sorts a state's rows for comparison, because tables have no defined order. */
 export function sortedState(state: MarketState | undefined): unknown {
   return {
     ...state,

@@ -1,4 +1,7 @@
-/** The contract of `Store` as tests, which every adapter runs. The in-memory store provides the expected answers. */
+/**
+ * The conformance tests of the `Store` interface, which are run against every implementation. The in-memory store
+ * provides the expected results.
+ */
 
 import assert from "node:assert/strict";
 import { after, afterEach, before, beforeEach, describe, it } from "node:test";
@@ -21,13 +24,13 @@ import { sampleChangeKinds, sampleEntries, sampleKey } from "./sample-entries.te
 export interface StoreSubject {
   /** A new, empty store. */
   open(): Promise<Store>;
-  /** Open the same store again after `close`, if the adapter is persistent. */
+  /** Opens the same store again after it was closed. Present only if the implementation is persistent. */
   reopen?(): Promise<Store>;
-  /** Remove everything opened since the last call, whatever its state. */
+  /** Closes and deletes every store that was opened since the last call, whatever its state. */
   close(): Promise<void>;
 }
 
-/** The term of the sample entry at `index`. It changes now and then. */
+/** The Raft term of the sample log entry at `index`. It increases every 40 entries. */
 const sampleTerm = (index: LogIndex): Term => term(1 + Math.floor(index / 40));
 
 /** Append the next `count` sample entries to every store. */
@@ -84,7 +87,7 @@ const filters: readonly Omit<OrderFilter, "limit">[] = [
   { until: 5 },
 ];
 
-/** Compares the results of each filter, once for each of the `limits`. */
+/** Asserts that both stores return the same orders for each sample filter, with each of the `limits`. */
 export async function assertSameOrders(
   store: Store,
   model: Store,
@@ -118,7 +121,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
     beforeEach(open);
     afterEach(() => subject.close());
 
-    it("has no state, orders or answers, and refuses to append the same entry twice", async () => {
+    it("a new store has no state, orders or stored replies, and refuses to append the same log entry twice", async () => {
       assert.deepEqual(await store.load(), { index: 0, term: 0, state: undefined, copying: false });
       assert.equal(store.flushed, 0);
       assert.equal(await store.order(orderNumber(0)), undefined);
@@ -133,7 +136,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
       assert.throws(again, /cannot append entry 1: the store is at index 1/);
     });
 
-    it("finds stock and volume that the orders do not explain", async () => {
+    it("the store's digest reports an item whose stock is negative and does not match its orders", async () => {
       append(20);
       let rows = entries.next().value as RowChanges;
       while (changedItems(rows).length === 0) rows = entries.next().value as RowChanges;
@@ -155,7 +158,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
     beforeEach(() => append(30));
     after(() => subject.close());
 
-    it("has made everything durable when a later flush resolves", async () => {
+    it("when flush() resolves, every log entry appended before the call is durable", async () => {
       const index = last;
       const flushed = store.flush();
       append(1);
@@ -163,7 +166,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
       assert.ok(store.flushed >= index);
     });
 
-    it("returns each order, at once and after it was written to disk", async () => {
+    it("a store returns each order by its number, both before and after the order is written to disk", async () => {
       const next = await nextOrder();
       for (const when of ["at once", "after a flush"]) {
         for (let number = 0; number < next; number += byDepth(37, 37, 3)) {
@@ -175,7 +178,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
       }
     });
 
-    it("returns orders by number in the requested order, with their cancellations, wherever each is stored", async () => {
+    it("ordersNumbered returns orders with their cancellations in the requested sequence, and undefined for unknown numbers", async () => {
       const next = await nextOrder();
       const numbers = Array.from({ length: next + 1 }, (_, number) => orderNumber(next - number));
       for (const asked of [numbers, [numbers[3], numbers[0], numbers[3]], []] as (typeof numbers)[]) {
@@ -192,14 +195,14 @@ export function describeStore(name: string, subject: StoreSubject): void {
       assert.ok(cancelled.length > 10, "the sample has cancellations");
     });
 
-    it("filters orders, newest first, whether they are on disk, in memory, or both", async () => {
+    it("filtered order lists are correct whether the orders are on disk, in the write buffer, or in both", async () => {
       const limits = byDepth([7], [7, 100_000], [1, 7, 100_000]);
       await assertSameOrders(store, model, limits);
       await store.flush();
       await assertSameOrders(store, model, limits);
     });
 
-    it("returns every change once, in order, to a reader that continues after `next`", async () => {
+    it("paging through the change feed returns every change exactly once, in order of position", async () => {
       const { position: through } = (await model.load()).state?.counters ?? {};
       assert.ok(through !== undefined);
       for (const item of [undefined, itemId(2)]) {
@@ -216,7 +219,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
       }
     });
 
-    it("finds the changes that have a key, and no others", async () => {
+    it("filtering the change feed by a key, such as a hold's id, returns only the changes with that key", async () => {
       const { position: through } = (await model.load()).state?.counters ?? {};
       assert.ok(through !== undefined);
       const keyed = (await findChanges(model, { through, limit: 1_000_000 })).flatMap((row) =>
@@ -232,7 +235,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
       }
     });
 
-    it("returns every order exactly once to a reader that pages with `before`", async () => {
+    it("paging through an item's orders with `before` returns every order exactly once", async () => {
       const paged = [];
       let before = orderNumber(Number.MAX_SAFE_INTEGER);
       for (;;) {
@@ -245,7 +248,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
       assert.deepEqual(paged, await findOrders(model, { item: 2, limit: 100_000 }));
     });
 
-    it("finds every key's answer while answers are being written", async () => {
+    it("a stored reply is found by its idempotency key at any moment while it moves from the write buffer to disk", async () => {
       const known = async (): Promise<number> => {
         const answers = await model.answers(Array.from({ length: 2_000 }, (_, n) => sampleKey(n)));
         return answers.filter((answer) => answer !== undefined).length;
@@ -256,8 +259,8 @@ export function describeStore(name: string, subject: StoreSubject): void {
       for (let i = 0; i < 60; i++) {
         append(1);
         const expected = await model.answers(keys);
-        // The query starts in the same turn as the append. Writes may finish, and entries may arrive, before the
-        // answer.
+        // Start the lookup in the same turn of the event loop as the append. Before it resolves, writes may finish and
+        // new entries may arrive.
         const asked = store.answers(keys).then((answers) => {
           for (const [n, answer] of expected.entries()) if (answer) assert.deepEqual(answers[n], answer);
         });
@@ -269,14 +272,14 @@ export function describeStore(name: string, subject: StoreSubject): void {
       assert.ok((await known()) > before + 25, "the new entries have keys");
     });
 
-    it("returns answers in the order of the keys, undefined for unknown keys, and repeated ones each time", async () => {
+    it("looking up several idempotency keys returns their replies in the same order, with undefined for unknown keys", async () => {
       const asked = [sampleKey(5), sampleKey(1_000_000), sampleKey(0), sampleKey(5)];
       const answers = await store.answers(asked);
       assert.deepEqual(answers, await model.answers(asked));
       assert.ok(answers[3] !== undefined);
     });
 
-    it("returns the newest answer of a key that was reused after its lifetime, and keeps both", async () => {
+    it("if an idempotency key is used again after it expired, the store returns the newer reply and keeps both", async () => {
       const [old] = await model.answers([sampleKey(0)]);
       const rows = entries.next().value as RowChanges;
       assert.ok(old !== undefined);
@@ -295,7 +298,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
     const { reopen } = subject;
     if (reopen === undefined) return;
 
-    it("has the same contents after it is closed and reopened, and continues from there", async () => {
+    it("a store has the same contents after it is closed and reopened, and accepts further log entries", async () => {
       await store.close();
       store = await reopen();
       assert.equal(store.flushed, last);
@@ -310,7 +313,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
   });
 
   longTest(
-    `a ${name} store recomputes the hash and the sums from its rows and finds nothing wrong`,
+    `the digest of a healthy ${name} store recomputes the stored state hash, and reports no problems`,
     async () => {
       await open();
       append(300);

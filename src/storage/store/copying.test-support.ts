@@ -1,4 +1,7 @@
-/** The contract for snapshots and for copying them, as tests that every adapter runs. */
+/**
+ * The conformance tests for taking a store's snapshots and copying them into another store. They are run against every
+ * implementation of `Store`.
+ */
 
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, it } from "node:test";
@@ -24,12 +27,12 @@ import {
 } from "./row-ranges.ts";
 import { sampleEntries, sampleKey } from "./sample-entries.test-support.ts";
 
-/** Ranges are small here, so that copying a state takes many of them. */
+/** The size of one range of copied rows. It is small in these tests, so that copying a state takes many ranges. */
 const rangeBytes = 2_000;
 
 const tables = ["orders", "cancellations", "journal", "answers"] as const;
 
-/** All rows of a table, and the number of ranges that they took. */
+/** Reads all rows of one of a snapshot's append-only tables, range by range. */
 async function allRows<Table extends AppendOnlyTable>(
   snapshot: Snapshot,
   table: Table,
@@ -57,7 +60,7 @@ export async function copyRange(
   return false;
 }
 
-/** Returns the number of ranges copied. */
+/** Copies all missing rows from the snapshot, and installs its state. Returns the number of ranges copied. */
 export async function copyAll(snapshot: Snapshot, copy: IncomingCopy, bytes = rangeBytes): Promise<number> {
   let ranges = 0;
   while (await copyRange(snapshot, copy, bytes)) ranges++;
@@ -65,7 +68,7 @@ export async function copyAll(snapshot: Snapshot, copy: IncomingCopy, bytes = ra
   return ranges;
 }
 
-/** The first of these cancellations, as if it occurred again at a much later position. */
+/** Encodes a range that repeats the first of these cancellations at a much later position. */
 function duplicateCancellation(cancellations: Uint8Array): Uint8Array {
   const [first] = decodeRange(cancellations, cancellationRow.read);
   assert.ok(first !== undefined);
@@ -92,7 +95,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
     });
     afterEach(() => subject.close());
 
-    it("shows one consistent state in ranges, while new entries are appended", async () => {
+    it("a snapshot keeps returning the rows of one state while new log entries are appended to its store", async () => {
       appendSample(entries, logIndex(0), 120, [store, model]);
       const [snapshot, expected] = [await store.openSnapshot(), await model.openSnapshot()];
       appendSample(entries, logIndex(120), 100, [store]);
@@ -111,7 +114,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       await snapshot.close();
     });
 
-    it("returns at least one row per range, and none after the last", async () => {
+    it("a snapshot returns at least one row per range however small the size limit, and an empty range after the last row", async () => {
       appendSample(entries, logIndex(0), 50, [store]);
       const snapshot = await store.openSnapshot();
       const { nextOrder, position: last } = snapshot.state.counters;
@@ -123,7 +126,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       await snapshot.close();
     });
 
-    it("has no snapshot and no digest while it is empty or receives a copy", async () => {
+    it("a store refuses snapshots and digests while it is empty or is receiving a state copy", async () => {
       await assert.rejects(store.openSnapshot(), failsWith("unavailable", /empty/));
       await assert.rejects(store.digest(), failsWith("unavailable", /empty/));
       appendSample(entries, logIndex(0), 5, [store]);
@@ -158,7 +161,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
 
     for (const own of [0, 70]) {
       const which = own === 0 ? "empty" : "behind";
-      it(`equals the source after a copy if it was ${which} before, and both continue alike`, async () => {
+      it(`a store that was ${which} equals the source after a state copy, and stays equal as both append further entries`, async () => {
         appendSample(entries, logIndex(0), own, [store, source]);
         appendSample(entries, logIndex(own), 200 - own, [source]);
         const before = (await store.load()).state?.counters.nextOrder ?? 0;
@@ -174,7 +177,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       });
     }
 
-    it("reports a copy in progress until it is installed, and accepts no entries meanwhile", async () => {
+    it("a store reports an unfinished state copy, and refuses to append log entries until the copy is installed", async () => {
       appendSample(entries, logIndex(0), 20, [store, source]);
       const own = await store.load();
       appendSample(entries, logIndex(20), 30, [source]);
@@ -190,7 +193,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       assert.equal((await store.load()).copying, false);
     });
 
-    it("refuses ranges that are repeated or malformed, and continues with correct ones", async () => {
+    it("a store refuses repeated or malformed ranges of copied rows, and the copy then succeeds with correct ones", async () => {
       appendSample(entries, logIndex(0), 100, [source]);
       const snapshot = await source.openSnapshot();
       const copy = await store.beginCopy();
@@ -210,7 +213,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       await assertSame();
     });
 
-    it("discards copied rows that do not match the state hash, and keeps its own", async () => {
+    it("a store discards copied rows that do not match the state hash, and keeps the rows that it had before", async () => {
       appendSample(entries, logIndex(0), 40, [store, source]);
       appendSample(entries, logIndex(40), 60, [source]);
       const snapshot = await source.openSnapshot();
@@ -228,7 +231,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       await assertSame();
     });
 
-    it("accepts an older state than the one being copied, but none older than its own", async () => {
+    it("a store can install a state that is older than the rows copied so far, but not one older than its own state", async () => {
       const early = appendSample(entries, logIndex(0), 30, [store, source]);
       const older = await source.openSnapshot();
       appendSample(entries, early, 20, [store, source]);
@@ -246,7 +249,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       await copyAll(wanted, copy);
       assert.deepEqual(sortedState((await store.load()).state), sortedState(expected.state));
       assert.deepEqual((await store.digest()).problems, []);
-      // Nothing is left of the newer state, so the same entries can be appended.
+      // No rows of the newer snapshot remain, so the log entries that produced them can be appended again.
       const again = sampleEntries({ seed: 5, ordersPerEntry: 8 });
       for (let i = 0; i < 100; i++) again.next();
       appendSample(again, logIndex(100), 30, [store]);
@@ -256,7 +259,7 @@ export function describeCopying(name: string, subject: StoreSubject): void {
     const { reopen } = subject;
     if (reopen === undefined) return;
 
-    it("resumes an interrupted copy at any point, also from a newer state", async () => {
+    it("a state copy that is interrupted by a restart resumes where it stopped, even from a newer snapshot", async () => {
       appendSample(entries, logIndex(0), 25, [store, source]);
       let at = appendSample(entries, logIndex(25), 150, [source]);
       for (let round = 0; ; round++) {

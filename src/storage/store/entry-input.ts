@@ -1,4 +1,7 @@
-/** The input for applying log entries: their commands, and the stored rows that the commands read. */
+/**
+ * Prepares the input for applying log entries: decodes their commands, and loads the stored rows that those commands
+ * read.
+ */
 
 import { type Command, decodeBatch, schema } from "../../app/schema.ts";
 import { DecodeError } from "../../lib/bytes.ts";
@@ -43,7 +46,8 @@ export async function loadKnownRows(
     }
   }
   const known = new StoredRowCache(schema, needed);
-  // Orders from `nextOrder` on are not in the store: these entries create them, or they do not exist.
+  // Do not look up orders numbered `nextOrder` or higher. They are not in the store: either these entries create them,
+  // or they do not exist.
   const placed = [...needed.orders].filter((number) => number < market.nextOrder);
   const learnAnswers = async (keys: readonly Hash128[]): Promise<void> => {
     if (keys.length === 0) return;

@@ -1,4 +1,4 @@
-/** The contract for erasing customers, as tests that every adapter runs. */
+/** The conformance tests for erasing customers' data. They are run against every implementation of `Store`. */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { equalHash } from "../../lib/hash128.ts";
@@ -17,7 +17,7 @@ import { sampleEntries } from "./sample-entries.test-support.ts";
 
 const sample = () => sampleEntries({ seed: 5, ordersPerEntry: 8, erases: true });
 
-/** Every customer that orders, holds and the journal name. */
+/** The sample customers that are still mentioned anywhere in the store's change feed, sorted. */
 async function customersIn(store: Store): Promise<readonly string[]> {
   const { state } = await store.load();
   const through = state?.counters.position ?? position(0);
@@ -33,7 +33,7 @@ async function assertConsistent(store: Store): Promise<void> {
 
 export function describeErasing(name: string, subject: StoreSubject): void {
   describe(`a ${name} store from which customers are erased`, () => {
-    it("returns no text of an erased customer, both before and after a flush", async () => {
+    it("a store returns no data of an erased customer, both before and after the erasure is flushed", async () => {
       const [store, model] = [await subject.open(), openMemoryStore()];
       const entries = sample();
       let last = appendSample(entries, logIndex(0), 150, [store, model]);
@@ -48,7 +48,7 @@ export function describeErasing(name: string, subject: StoreSubject): void {
       await subject.close();
     });
 
-    it("passes its erasures on to a store that copies it, even if the copy spans several snapshots", async () => {
+    it("customer erasures reach a store through a state copy, even if the copy spans several snapshots", async () => {
       const [target, source] = [await subject.open(), openMemoryStore()];
       const entries = sample();
       const both = appendSample(entries, logIndex(0), 60, [target, source]);

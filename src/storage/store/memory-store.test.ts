@@ -8,7 +8,7 @@ const subject: StoreSubject = {
   open: async () => openMemoryStore(),
   close: async () => {},
 };
-// Quick runs skip this suite: the SQLite store's tests already compare the two stores.
+// Quick test runs skip this suite, because the SQLite store's tests already compare the two stores.
 if (!isQuick) describeStore("memory", subject);
 describeCopying("memory", subject);
 if (!isQuick) describeErasing("memory", subject);

@@ -1,6 +1,6 @@
 /**
- * The in-memory store, for tests, the simulator and short replays. It is the simplest implementation of the contract. It
- * grows with history, so no replica uses it. Everything appended counts as durable at once.
+ * The in-memory store, for tests, the simulator and short replays. It is the simplest implementation of `Store`. Its
+ * memory grows with the market's history, so no replica uses it. Everything appended counts as durable at once.
  */
 
 import { schema } from "../../app/schema.ts";
@@ -68,14 +68,17 @@ import {
   rowFormats,
 } from "./row-ranges.ts";
 
-/** Orders examined for one page. Small, so that lists in the simulator take several pages. */
+/**
+ * The most orders that are examined for one page of results. It is small, so that lists in the simulator take several
+ * pages.
+ */
 const ordersScannedMax = 500;
 
 export function openMemoryStore(): Store {
   return new MemoryStore();
 }
 
-/** The extent of a state: the orders below `nextOrder`, and other rows up to `position`. */
+/** The rows that belong to a state: the orders numbered below `nextOrder`, and other rows up to `position`. */
 type Extent = Readonly<Record<"nextOrder" | "position", number>>;
 
 /** The rows of the append-only tables, ascending by number or position. */
@@ -91,9 +94,12 @@ export class MemoryStore implements Store {
   readonly #rows: Tables = { orders: [], cancellations: [], journal: [], answers: [] };
   readonly #cancelled = new Map<OrderNumber, CancellationRow>();
   readonly #returns = new Map<OrderNumber, ReturnRow[]>();
-  /** Only the journal has the events themselves, so that their texts are erased in one place. */
+  /**
+   * The positions of each order's events. The events themselves are kept only in the journal, so that their texts have
+   * to be erased in only one place.
+   */
   readonly #eventPositions = new Map<OrderNumber, readonly Position[]>();
-  /** The newest answer of each key. */
+  /** The newest stored reply for each idempotency key. */
   readonly #answers = new Map<string, StoredReply>();
   readonly #sessionAnswers = new Map<SessionId, Map<number, StoredReply>>();
 
@@ -275,7 +281,7 @@ export class MemoryStore implements Store {
     return keys.map((key) => this.#answers.get(formatHash(key)));
   }
 
-  /** The answers to idempotency keys after a position, ascending. */
+  /** The replies stored under idempotency keys after a position, in ascending order of position. */
   answersAfter(position: number): readonly StoredReply[] {
     return this.#rows.answers.filter((answer) => answer.position > position);
   }
@@ -412,7 +418,7 @@ export class MemoryStore implements Store {
 /** One more than the number of the last order. */
 const nextOrderNumberOf = (orders: readonly OrderRow[]): number => (orders.at(-1)?.number ?? -1) + 1;
 
-/** Removes customers from the rows, as the newest rows of the journal record it. */
+/** Erases customer data from `orders` and `journal`, for each erasure that the journal rows `newest` record. */
 function erase({ orders, journal }: Pick<Tables, "orders" | "journal">, newest: readonly JournalRow[]): void {
   for (const erasure of erasuresIn(newest)) {
     for (const number of erasure.orders)

@@ -6,7 +6,10 @@ import type { OrderHistory, OrderRow } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import type { OrderFilter } from "./port.ts";
 
-/** Checks the conditions that do not depend on the order's later changes. */
+/**
+ * Checks the conditions of an order filter that do not depend on the order's later changes, such as its time, customer
+ * and items.
+ */
 export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
   const { item, uses, customer, reference, after, before, since, until } = filter;
   return (
@@ -23,7 +26,10 @@ export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
   );
 }
 
-/** Checks the other conditions, except for `status`. */
+/**
+ * Checks the conditions of an order filter that depend on the order's later changes: its fulfilment, the text search
+ * and missed shipping. The caller checks `status`.
+ */
 export function matchesHistory(history: OrderHistory, filter: OrderFilter): boolean {
   const { search, fulfillment, uses, shippingMissed } = filter;
   const state = fulfillment && fulfillmentOf(history);
@@ -46,7 +52,10 @@ function matchesSearch(history: OrderHistory, { text, items }: NonNullable<Order
   );
 }
 
-/** Whether the buyer has units that would have been committed, had the item required shipping when they were sold. */
+/**
+ * Whether the buyer still has units of this item that were sold without shipping, and would have been committed if the
+ * item had required shipping then.
+ */
 function isShippingMissed(history: OrderHistory, item: number): boolean {
   const { order, cancellation } = history;
   if (order.side === "sell" || cancellation !== undefined) return false;
@@ -58,7 +67,10 @@ function isShippingMissed(history: OrderHistory, item: number): boolean {
   });
 }
 
-/** Whether the filter selects by numbers only. Then no order has to be decoded. */
+/**
+ * Whether the filter needs nothing from an order's content, only its number and status. Orders can then be listed
+ * without decoding them.
+ */
 export function takesEveryOrder(filter: OrderFilter): boolean {
   const { item, uses, customer, reference, since, until, search, fulfillment } = filter;
   const conditions = [item, uses, customer, reference, since, until, search, fulfillment];

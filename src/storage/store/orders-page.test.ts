@@ -15,7 +15,7 @@ const order = (number: number): OrderRow => ({
   at: 0,
 });
 
-test("a page from which an order was filtered out has a cursor to continue from", () => {
+test("when a buffered cancellation or erasure removes an order from a page, the page gets a cursor for fetching more", () => {
   const filter = { limit: 3 };
   const builder = new OrdersPageBuilder(filter);
   for (const number of [8, 7, 6]) builder.add(order(number), { cancellation: undefined });

@@ -12,9 +12,7 @@ import { orderChanges, orderRow, orderStateRow } from "../../market/tables/rows.
 import { matchesFilter, matchesHistory } from "./order-matches.ts";
 import type { OrderFilter, OrdersPage } from "./port.ts";
 
-/**
- * The size of encoded orders at which a page ends: some thousand short orders, or two hundred orders of 100 lines.
- */
+/** The size of encoded orders at which a page ends: a few thousand short orders, or two hundred orders of 100 lines. */
 const pageBytes = 256 * 1024;
 
 export class OrdersPageBuilder {
@@ -43,7 +41,7 @@ export class OrdersPageBuilder {
     this.#end(order.number, visible);
   }
 
-  /** Adds an order that `orderRow.write` has already encoded. It checks only the status. */
+  /** Adds an order that `orderRow.write` has already encoded. Of the filter's conditions, only `status` is checked. */
   addWritten(number: OrderNumber, order: Uint8Array, changes: OrderChanges): void {
     const visible = changesAsOf(changes, this.#filter.asOf);
     if (!this.#hasStatus(number, visible)) return;
@@ -67,7 +65,7 @@ export class OrdersPageBuilder {
     return { numbers: this.#numbers, rows: this.#rows.finish(), next: undefined };
   }
 
-  /** Finishes the page early: orders below `next` were not examined. */
+  /** Finishes the page before the search is complete. Orders with numbers below `next` have not been examined. */
   partial(next: number): OrdersPage {
     const page = this.complete();
     return this.count >= this.#filter.limit ? page : { ...page, next: next as OrderNumber };
@@ -91,7 +89,8 @@ export function withBufferedChangesOf(state: OrderState, changes: BufferedChange
 }
 
 /**
- * Add changes that were not yet known where the page was read. Few pages have any; only those are encoded again.
+ * Applies the changes in the write buffer to a page of orders that was read from the database. Few pages are affected,
+ * and only those are encoded again.
  */
 export function withBufferedChanges(
   page: OrdersPage,
@@ -105,7 +104,7 @@ export function withBufferedChanges(
     const state = withBufferedChangesOf(orderStateRow.read(reader), changesOf(number));
     if (matchesFilter(state.order, filter)) builder.add(state.order, state);
   }
-  // If an order is left out, the caller must know that there may be more than it got.
+  // If a buffered change made an order stop matching, set `next`, so that the caller knows that more orders may match.
   const isComplete = builder.count === page.numbers.length;
   return { ...builder.complete(), next: page.next ?? (isComplete ? undefined : page.numbers.at(-1)) };
 }

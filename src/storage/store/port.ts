@@ -1,17 +1,18 @@
 /**
- * The interface to a replica's stored rows. The store lags behind the log: it always holds the complete state at
- * some log index, written in one transaction. After a restart, the replica replays the log from there.
+ * The interface to a replica's stored rows. The store lags behind the log: it always holds the complete state at some
+ * log index, written in one transaction. After a restart, the replica replays the log from there.
  *
- * Every adapter must pass the conformance suite in `conformance.test-support.ts`. The contract:
+ * Every implementation must pass the conformance suite in `conformance.test-support.ts`. The contract:
  *
- * 1. `append` takes effect in memory at once: every read that begins after it sees its rows, whether or not they
- *    are on disk.
- * 2. Rows, counters and log index share a transaction. After a crash, `load` returns exactly the state after some
- *    appended entry, never an older one than `flushed` reported.
- * 3. Orders, cancellations, the journal and answers are append-only. Rows of described tables are replaced. Only the journal's
- *    entries that erase a customer change earlier orders and rows of the journal.
- * 4. A snapshot shows the state at one index, whatever is appended afterwards. A copied state takes effect only
- *    when it is installed. An interrupted copy continues where it stopped, even after a restart.
+ * 1. `append` takes effect in memory at once: every read that begins after it sees its rows, whether or not they are on
+ *    disk.
+ * 2. Rows, counters and log index are written in the same transaction. After a crash, `load` returns exactly the state
+ *    after some appended entry, never an older one than `flushed` reported.
+ * 3. Orders, cancellations, the journal and the replies stored under idempotency keys are append-only. The one
+ *    exception is erasing a customer, which changes earlier orders and journal rows. In the tables that features
+ *    declare, rows are replaced.
+ * 4. A snapshot shows the state at one index, whatever is appended afterwards. A copied state takes effect only when it
+ *    is installed. An interrupted copy continues where it stopped, even after a restart.
  */
 
 import type { Hash128 } from "../../lib/hash128.ts";
@@ -26,12 +27,15 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import type { AppendOnlyTable } from "./row-ranges.ts";
 
 export interface LoadedState {
-  /** The log index that the state includes. An empty store has index 0 and no state. */
+  /** The index of the last log entry that the state includes. An empty store has index 0 and no state. */
   readonly index: LogIndex;
   /** The term of the entry at `index`; 0 in an empty store. */
   readonly term: Term;
   readonly state: MarketState | undefined;
-  /** A copy was begun and is not installed yet. Nothing may be appended before it is. */
+  /**
+   * Whether a copy of another replica's state was begun and is not installed yet. No log entry may be appended until it
+   * is.
+   */
   readonly copying: boolean;
 }
 
@@ -43,12 +47,15 @@ export interface Snapshot {
   readonly index: LogIndex;
   readonly term: Term;
   readonly state: MarketState;
-  /** The rows from `cursor` on: about `maxBytes`, but at least one row. An empty range means that none are left. */
+  /**
+   * Reads the next rows of an append-only table, starting at `cursor` (see row-ranges.ts). The encoded result has about
+   * `maxBytes` bytes, but always at least one row, unless no rows are left.
+   */
   rows(table: AppendOnlyTable, cursor: number, maxBytes: number): Promise<Uint8Array>;
   close(): Promise<void>;
 }
 
-/** For each append-only table, the cursor from which on rows are missing. */
+/** How far a state copy has come: for each append-only table, the cursor at which the missing rows begin. */
 export type CopyProgress = Readonly<Record<AppendOnlyTable, number>>;
 
 /**
@@ -58,9 +65,9 @@ export type CopyProgress = Readonly<Record<AppendOnlyTable, number>>;
 export interface IncomingCopy {
   readonly progress: CopyProgress;
   /**
-   * Add a range from a `Snapshot`, which must begin at the table's progress. Its rows are durable when the promise
-   * resolves. If they are malformed or do not ascend, none is kept, and the promise rejects with
-   * `OperatingFailure("wrong-data")`.
+   * Adds a range of rows from `Snapshot.rows`, which must have been read at the cursor `progress[table]`. The rows are
+   * durable when the promise resolves. If they are malformed or out of order, none is kept, and the promise rejects
+   * with `OperatingFailure("wrong-data")`.
    */
   add(table: AppendOnlyTable, range: Uint8Array): Promise<void>;
   /**
@@ -74,22 +81,29 @@ export interface IncomingCopy {
 
 /** Selects the orders that meet all given conditions, newest first. */
 export interface OrderFilter {
-  /** Orders with a line of this item. */
+  /** Selects the orders that have a line for the item with this id. */
   readonly item?: number;
-  /** Orders with a line of this item, or with a line that took units of it. */
+  /**
+   * Selects the orders that have a line for the item with this id, or a line that consumed units of it, such as a
+   * bundle.
+   */
   readonly uses?: number;
-  /** Narrows `uses` to purchases that still have units which were sold while that item did not require shipping. */
+  /**
+   * Narrows `uses` to purchases in which the buyer still has units of that item that were sold while it did not require
+   * shipping.
+   */
   readonly shippingMissed?: true;
-  /** Orders of this customer, in any spelling (market/values/customer-key.ts). */
+  /** Selects the orders of this customer, in any spelling (market/values/customer-key.ts). */
   readonly customer?: string;
-  /** Orders with this reference, either on the order itself or on its hold. */
+  /** Selects the orders with this reference, either on the order itself or on the hold that it came from. */
   readonly reference?: string;
   /**
-   * Orders that contain one of the items, or that match `text`, which is in lower case. The text may be the order's
-   * number, or occur in its customer, reference, line names, current metadata values or current tracking texts.
+   * Selects the orders that contain one of `items`, or that match `text`, which must be in lower case. The text may be
+   * the order's number, or occur in its customer, reference, line names, current metadata values or current tracking
+   * texts.
    */
   readonly search?: { readonly text: string; readonly items: ReadonlySet<number> };
-  /** Orders in any of these states. */
+  /** Selects the orders that are in any of these states of fulfilment. */
   readonly fulfillment?: readonly FulfillmentState[];
   /** Order numbers above `after` and below `before`, both exclusive. */
   readonly after?: OrderNumber;
@@ -98,18 +112,27 @@ export interface OrderFilter {
   readonly since?: number;
   readonly until?: number;
   readonly status?: "filled" | "cancelled";
-  /** Internal to the store: orders that count as cancelled although their cancellation is not in its file yet. */
+  /**
+   * Internal to the store: orders that count as cancelled because their cancellation is in the write buffer, although
+   * it is not in the database yet.
+   */
   readonly alsoCancelled?: ReadonlySet<OrderNumber>;
-  /** Ignore cancellations after this position, because the caller has not seen them yet. */
+  /**
+   * Shows orders as of this position: later cancellations and other changes are ignored, because the caller has not
+   * seen them yet.
+   */
   readonly asOf?: Position;
   readonly limit: number;
 }
 
-/** Orders that match a filter. A page may end before the filter's limit, because the work per page is bounded. */
+/**
+ * One page of the orders that match a filter. It may have fewer orders than the filter's `limit` although more match,
+ * because the work per page is bounded.
+ */
 export interface OrdersPage {
   /** The numbers of the page's orders, newest first. */
   readonly numbers: readonly OrderNumber[];
-  /** Each order encoded as `orderStateRow`. */
+  /** The page's orders, encoded one after another with `orderStateRow`. */
   readonly rows: Uint8Array;
   /**
    * Set if the page ended early: orders below this number were not examined. To continue, use it as the filter's
@@ -118,7 +141,7 @@ export interface OrdersPage {
   readonly next: OrderNumber | undefined;
 }
 
-/** The result of recomputing everything from the rows. */
+/** The result of checking a store by recomputing its state hash and stock totals from all its rows. */
 export interface Digest {
   readonly position: Position;
   /** The state hash that the store has recorded. */
@@ -126,7 +149,10 @@ export interface Digest {
   /** The state hash recomputed from all rows. */
   readonly computed: Hash128;
   readonly orders: number;
-  /** The first problems found: wrong sums (P3) or gaps in the order numbers. Empty if there are none. */
+  /**
+   * The first problems found, such as stock totals that do not add up (promise P3) or gaps in the order numbers. Empty
+   * if there are none.
+   */
   readonly problems: readonly string[];
 }
 
@@ -134,8 +160,8 @@ export interface Store {
   load(): Promise<LoadedState>;
 
   /**
-   * Append the changes of the entry at `index`. Indexes ascend; an omitted index changed nothing. Never blocks: see
-   * `waitForCapacity`.
+   * Appends the rows that the log entry at `index` has changed. Indexes must ascend; an index may be skipped if its
+   * entry changed nothing. This never blocks: use `waitForCapacity` for backpressure.
    */
   append(index: LogIndex, term: Term, rows: RowChanges): void;
 
@@ -152,37 +178,41 @@ export interface Store {
   order(number: OrderNumber): Promise<OrderState | undefined>;
 
   /**
-   * Lists of orders are read one after another and never delay other reads. Rejects with
-   * `OperatingFailure("unavailable")` if too many lists are waiting, or if `deadlineMs` (monotonic clock) passes
-   * before the list is read.
+   * Reads one page of the orders that match the filter. Such lists are read one at a time, and never delay other reads.
+   * Rejects with `OperatingFailure("unavailable")` if too many lists are waiting, or if `deadlineMs` (monotonic clock)
+   * passes before this one is read.
    */
   orders(filter: OrderFilter, deadlineMs?: number): Promise<OrdersPage>;
 
   /**
-   * Everything that changed the market, including what was appended before the call. Changes other than orders and
-   * cancellations are known since the market has kept a journal. Requests are queued and refused as for `orders`.
+   * Reads one page of the change feed, including everything appended before the call. Changes other than orders and
+   * cancellations are available only from the time when the market began to keep a journal. Requests are queued and
+   * refused as for `orders`.
    */
   changes(filter: ChangesFilter, deadlineMs?: number): Promise<ChangesPage>;
 
   /**
-   * What was sold in these periods, in a state that includes everything appended before the call. It rejects for the
-   * same reasons as `orders`, and also while the store is summing many orders that an older program or a copy has
-   * written.
+   * Reports the revenue of these periods, including everything appended before the call. It rejects for the same
+   * reasons as `orders`, and also while the store is still summing many orders that an older version or a state copy
+   * has written.
    */
   revenue(bounds: PeriodBounds, deadlineMs?: number): Promise<RevenueReport>;
 
-  /** The orders with these numbers, in the given order. Needed to apply entries that cancel orders. */
+  /**
+   * Reads the orders with these numbers, and returns them in the same sequence. Needed to apply log entries that cancel
+   * orders.
+   */
   ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]>;
 
   /**
-   * The rows of the journal at these positions, in the given order. Needed to apply entries that erase a customer from
-   * them.
+   * Reads the journal rows at these positions, and returns them in the same sequence. Needed to apply log entries that
+   * erase a customer from those rows.
    */
   journalRows(positions: readonly Position[]): Promise<readonly (JournalRow | undefined)[]>;
 
   /**
-   * The stored answers for these idempotency keys, in the given order. If a key was answered again after its
-   * lifetime, the newest answer counts. Includes everything appended before the call.
+   * Reads the stored replies for these idempotency keys, and returns them in the same sequence. If a key was used again
+   * after it expired, the newest reply is returned. Includes everything appended before the call.
    */
   answers(keys: readonly Hash128[]): Promise<readonly (StoredReply | undefined)[]>;
 
@@ -201,8 +231,8 @@ export interface Store {
   beginCopy(): Promise<IncomingCopy>;
 
   /**
-   * Read all durable rows and recompute everything that can be recomputed. Slow; used by `check --deep`. Rejects
-   * with `OperatingFailure("unavailable")` if the store is empty or being copied into.
+   * Reads all durable rows, and verifies the state hash and the stock totals against them. This is slow, and is used by
+   * `check --deep`. Rejects with `OperatingFailure("unavailable")` if the store is empty or is receiving a state copy.
    */
   digest(): Promise<Digest>;
 

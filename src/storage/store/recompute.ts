@@ -1,6 +1,7 @@
 /**
- * Recomputes the running totals from the rows: the state hash (P5), and for every item the sums which show that
- * nothing was oversold (P3). All adapters implement `digest` with this function, so they apply the same checks.
+ * Recomputes a store's running totals from its rows: the state hash (promise P5), and for every item the sums which
+ * show that nothing was oversold (promise P3). Every store implements `digest` with this function, so all apply the
+ * same checks.
  *
  * It reads iterables and keeps one small record per item. So its memory does not depend on the number of orders.
  */
@@ -32,10 +33,13 @@ export interface RowSource {
   readonly answers: Iterable<StoredReply>;
 }
 
-/** The limit on reported problems. Further ones usually repeat the first. */
+/** The most problems that a digest reports. Further ones usually repeat the first. */
 const problemsMax = 20;
 
-/** Sums of units. A cancelled order's units were returned, so they count only as volume. */
+/**
+ * Units per item, summed over orders and holds. A cancelled order's units went back into stock, so they count only
+ * towards `volume`.
+ */
 type Totals = Readonly<Record<"bought" | "sold" | "volume" | "held" | "committed", UnitSums>>;
 
 export function recompute(rows: RowSource): Digest {
@@ -119,7 +123,7 @@ function checkItem(item: ItemRow, traded: Totals, report: (problem: string) => v
       report(`${what} has ${stock.held ?? 0} held units, but ${held} are reserved`);
     if ((stock.committed ?? 0) !== sumOf(traded.committed))
       report(
-        `${what} has ${stock.committed ?? 0} committed units, but ${sumOf(traded.committed)} are to ship`,
+        `${what} has ${stock.committed ?? 0} committed units, but its orders have ${sumOf(traded.committed)} units left to ship`,
       );
     const expected = stock.supplied - bought + sold - held;
     if (stock.quantity !== expected) {

@@ -1,9 +1,9 @@
 /**
- * Ranges of rows, for snapshots and copies: a count, followed by that many encoded rows. Only the append-only tables are
- * read and copied in ranges.
+ * Encodes and decodes *ranges* of rows, the unit in which snapshots and state copies transfer the append-only tables. A
+ * range is a count, followed by that many encoded rows.
  *
- * A *cursor* says where a range begins. For orders it is one more than the number of the last order
- * before the range. For the other tables it is the position of the last row before the range.
+ * A *cursor* says where a range begins. For orders it is one more than the number of the last order before the range.
+ * For the other tables it is the position of the last row before the range.
  */
 
 import { schema } from "../../app/schema.ts";
@@ -15,7 +15,10 @@ import type { StoredReply } from "../../market/state/reply.ts";
 import type { CancellationRow, OrderRow } from "../../market/tables/rows.ts";
 import { cancellationHash, cancellationRow, orderHash, orderRow } from "../../market/tables/rows.ts";
 
-/** The rows of each append-only table. The answers of sessions are not among them. */
+/**
+ * The row type of each append-only table. `answers` has only the replies stored under idempotency keys, not those of
+ * front-end sessions.
+ */
 export interface AppendOnlyRows {
   readonly orders: OrderRow;
   readonly cancellations: CancellationRow;
@@ -27,7 +30,7 @@ export type AppendOnlyTable = keyof AppendOnlyRows;
 
 interface RowFormat<Row> extends Codec<Row> {
   readonly hash: (row: Row) => Hash128;
-  /** The cursor after the row. Throws `DecodeError` if the row cannot follow `cursor`. */
+  /** Returns the cursor that follows this row. Throws `DecodeError` if the row is out of order for `cursor`. */
   readonly advance: (cursor: number, row: Row) => number;
 }
 
@@ -55,7 +58,9 @@ export const rowFormats: { readonly [Table in AppendOnlyTable]: RowFormat<Append
     hash: schema.answerHash,
     advance(cursor, { id, position }) {
       if (id.kind !== "key")
-        throw new DecodeError("found a session's answer among the answers to idempotency keys");
+        throw new DecodeError(
+          "found a front-end session's reply among the replies stored under idempotency keys",
+        );
       return nextPosition("answer", cursor, position);
     },
   },
@@ -66,7 +71,10 @@ function nextPosition(what: string, cursor: number, position: number): number {
   throw new DecodeError(`the ${what} at position ${position} does not follow position ${cursor}`);
 }
 
-/** Encode rows until they take about `maxBytes`, but at least one if there is any. */
+/**
+ * Encodes rows as one range, stopping once they take `maxBytes`. The range has at least one row, unless `rows` is
+ * empty.
+ */
 export function encodeRange<Row>(
   rows: Iterable<Row>,
   write: (writer: ByteWriter, row: Row) => void,
@@ -93,8 +101,8 @@ export function* decodeRange<Row>(range: Uint8Array, read: (reader: ByteReader) 
 }
 
 /**
- * Calls `each` with every row of a range that begins at `cursor`, and returns the cursor after it. Throws `DecodeError`
- * if the range is malformed, or if its rows do not ascend from there.
+ * Calls `each` with every row of a range that begins at `cursor`, and returns the cursor after the range. Throws
+ * `DecodeError` if the range is malformed, or if its rows do not ascend from `cursor`.
  */
 export function readRange<Table extends AppendOnlyTable>(
   table: Table,

@@ -1,7 +1,8 @@
 /**
- * The entries of a sample market, for tests of stores: random commands, applied by the market's own rules. The same
- * seed gives the same entries, so any state can be reproduced and compared. Answers of sessions are created and later
- * forgotten, some requests have idempotency keys, and some orders are cancelled, by the same entry or a later one.
+ * Generates the log entries of a sample market, for tests of stores, by applying random commands to a real market. The
+ * same seed gives the same entries, so any state can be reproduced and compared. The entries store and later delete
+ * replies of front-end sessions, use idempotency keys for some requests, and cancel some orders, in the same entry or a
+ * later one.
  */
 
 import type { Command, CommandOf } from "../../app/schema.ts";
@@ -45,12 +46,15 @@ export const sampleDefinition: MarketDefinition = {
   maxQuantity: 2 * stock,
 };
 
-/** The key of the `n`th request that has one. */
+/** The idempotency key of the `n`th sample request that has one. */
 export function sampleKey(n: number): Hash128 {
   return hash128(new TextEncoder().encode(`key-${n}`));
 }
 
-/** An endless sequence of entries 1, 2, 3, … The first bootstraps the market; the others trade in it. */
+/**
+ * Yields the changed rows of an endless sequence of log entries. The first entry creates the market; the others trade
+ * in it.
+ */
 export function* sampleEntries({
   seed,
   ordersPerEntry,
@@ -75,11 +79,11 @@ export function* sampleEntries({
     if (random() < 0.7) return { kind: "session", session, sequence: sequence++ };
     const n = keys++;
     const id = { kind: "client", key: sampleKey(n), earlier: [] } as const;
-    // Every third key is that of a batch.
+    // Every third idempotency key belongs to a batch of orders.
     return n % 3 === 0 ? { ...id, batch: { place: n % 5, content: sampleKey(-n) } } : id;
   };
 
-  /** Customers come in two spellings. */
+  /** One or two spaces for a customer's name, so that each customer occurs in two spellings. */
   const gap = (): string => (sequence % 3 === 0 ? "  " : " ");
 
   const order = (): CommandOf<"place"> => {
@@ -99,7 +103,10 @@ export function* sampleEntries({
     };
   };
 
-  /** Changes a stock in two parts. Some imports are dropped, because nothing follows their first part. */
+  /**
+   * Returns the next command of a two-part import that changes an item's stock. Some imports are abandoned, because no
+   * second part follows the first.
+   */
   const importCommands = (): Command[] => {
     const { parts } = indexOf(market, partsTable);
     if (indexOf(market, partsTable).isAccepted) return [{ kind: "apply-import" }];
@@ -182,16 +189,17 @@ export function* sampleEntries({
     { kind: "found", rules: latestRules, definition: sampleDefinition },
     { kind: "open-session" },
   ]);
-  // A new session closes the one before it, and ended holds and sales are soon forgotten.
+  // Lower some limits, so that a new session closes the previous one, and ended holds and purchase counts are soon
+  // forgotten.
   market.rules = { ...market.rules, ...{ sessionsMax: 1, endedHoldTicks: 5, purchaseCountsKept: 1 } };
   for (;;) yield applied(trade());
 }
 
-/** The rows of entries with eight orders each. */
+/** The changed rows of sample log entries with up to eight orders each. */
 export const sampleRows = (seed = 2): Iterator<RowChanges, never> =>
   sampleEntries({ seed, ordersPerEntry: 8 });
 
-/** Append the next sample entries to the stores, from `from` + 1 to `to`. */
+/** Appends the next sample entries to every store, at the log indexes `from + 1` to `to`. */
 export function appendRange(
   entries: Iterator<RowChanges, never>,
   from: number,
@@ -204,5 +212,5 @@ export function appendRange(
   }
 }
 
-/** Some kinds of changes that every long sample contains. */
+/** Some kinds of changes that every long sequence of sample entries contains. */
 export const sampleChangeKinds = ["order-placed", "order-cancelled", "hold-made", "hold-ended"] as const;

@@ -1,4 +1,7 @@
-/** Long random histories in a market that has products, uses and locations. Most of their commands succeed. */
+/**
+ * Checks the accounting of stock over long random histories, in a market with product variants, bundles and locations.
+ * Most of the commands succeed.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -36,7 +39,10 @@ const kinds = Object.entries(generators).filter(
   ([kind]) => !/webhook|key|access|session|acknowledge/.test(kind),
 );
 
-/** A confirmation succeeds only if it meets an active hold, so both are drawn more often. */
+/**
+ * The command generators, with holds and confirmations three times as likely as the others, because a confirmation
+ * succeeds only if it names an active hold.
+ */
 const weighted = kinds.flatMap(([kind, arbitrary]) =>
   Array.from({ length: /^(confirm-)?hold$/.test(kind) ? 3 : 1 }, () => arbitrary),
 );
@@ -69,7 +75,7 @@ function throughBytes(shop: Shop): Shop {
   return new Shop(restoreMarket(readState(schema, new ByteReader(writer.finish()))), shop);
 }
 
-test("units add up at every location, the feed shows each movement, and a restored market decides the same", () => {
+test("over random commands, stock adds up at every location, and the change feed reports every stock movement", () => {
   const done = new Set<string>();
   const commands = fc.array(fc.oneof(...weighted), {
     minLength: 120,

@@ -29,7 +29,7 @@ export interface Comparison {
   readonly storage: Objects;
   readonly location: string;
   readonly notes: MarketObjects;
-  /** The values of `--ignore-archived`. */
+  /** The values of the flag `--ignore-archived`: the archived markets whose sales the operator accepts losing. */
   readonly ignored: readonly string[];
   /** The market's name. */
   readonly name: string;
@@ -41,11 +41,13 @@ export interface Finding extends ComparedLocation {
   /** What was examined: the archive's list of folders, the market's own folder, or another market's folder. */
   readonly of: "archive" | "own" | "other";
   readonly verdict: Verdict;
-  /** The log index up to which the folder was compared. Absent if there is nothing new to remember. */
+  /**
+   * The log index up to which the archive folder was compared. Absent if the comparison found nothing new to record.
+   */
   readonly end?: number;
   /**
-   * The log index up to which the operator has accepted losing the folder's sales. It is set only until that is
-   * recorded in a note.
+   * The log index up to which the operator has accepted losing the folder's sales. Absent once that acceptance has been
+   * recorded in this host's notes.
    */
   readonly accepted?: number;
   /** Whether the local data has diverged from the market's own archive folder. Absent if that was not examined. */
@@ -71,7 +73,7 @@ export async function compareArchive(comparison: Comparison): Promise<readonly F
     examineOwnFolder(comparison, own, data),
     examineOtherFolders(comparison, own),
   ]);
-  // One finding is enough for an archive that cannot be reached.
+  // If the whole archive is unreachable, report that once, and omit the same finding for the market's own folder.
   const isUnreachable = outcome.verdict.kind === "unchecked" && others[0]?.verdict.kind === "unchecked";
   return isUnreachable ? others : [{ ...own, of: "own", ...outcome }, ...others];
 }
@@ -88,7 +90,8 @@ async function examineOwnFolder(
   const end = lastArchivedIndex(listed);
   const found = end === 0 ? "contained" : await compareReplicas(listed, data);
   if (found === "contained") return { verdict: clearVerdict, isForked: false };
-  // Only this exact value is accepted, so that a flag left in a service file cannot hide a later loss of data.
+  // `--ignore-archived` must name exactly the archive's last index. Otherwise a flag that was left in a service file
+  // could hide a later loss of data.
   if (ignored.includes(`${folder.id}@${end}`) || (await readFork(notes, location)) === end)
     return { verdict: clearVerdict, isForked: true, end };
   if (found === "unknown" && (await readFolderNote(notes, folder)).clearThrough === end)
@@ -124,7 +127,10 @@ async function examineOtherFolders(
   }
 }
 
-/** Examines another market's folder. `noted` is the index up to which the loss of its sales was accepted earlier. */
+/**
+ * Checks another market's archive folder for sales that the local data lacks. `noted` is the log index up to which the
+ * operator has already accepted losing them.
+ */
 async function examineOtherFolder(
   comparison: Comparison,
   folder: MarketFolder,
@@ -135,7 +141,8 @@ async function examineOtherFolder(
   const exempt = ignoredThrough(ignored, id);
   const known = Math.max(noted, (await readFolderNote(notes, folder)).clearThrough);
   if (exempt === Number.POSITIVE_INFINITY) {
-    // Record the folder's current end, so that its sales up to there stay ignored after the flag is removed.
+    // Record the folder's last log index, so that its sales up to that index stay ignored after the operator removes
+    // `--ignore-archived`.
     const end = await listArchiveEnd(objects, known).then(lastArchivedIndex, () => 0);
     return { verdict: clearVerdict, ...(end > noted && { accepted: end }) };
   }
@@ -156,7 +163,10 @@ async function examineOtherFolder(
   return { ...outcome, verdict };
 }
 
-/** Versions before 0.5 recorded only the time at which the operator restored or created this market. */
+/**
+ * Returns the log index up to which the operator accepted losing this folder's sales, in a version before 0.5. Those
+ * versions recorded only the time at which the operator restored or created the local market.
+ */
 async function acceptedByOlderVersion(
   { notes, data }: Comparison,
   { id, objects }: MarketFolder,

@@ -1,6 +1,6 @@
 /**
- * Decides whether one folder of an archive has sales that this host's data lacks. An ordinary start only lists keys and
- * reads one log entry. A folder is replayed only if that is inconclusive.
+ * Decides whether one folder of an archive has sales that this host's data lacks. At an ordinary start, the comparison
+ * only lists object keys and reads one log entry. It replays the folder's log only if that is inconclusive.
  */
 
 import type { Origin } from "../../backup/metadata.ts";
@@ -33,20 +33,20 @@ export type Verdict =
 /** The resources that a comparison may use only while the market is stopped on all hosts. */
 export interface StoppedMarket {
   readonly history: LocalHistory | undefined;
-  /** Names a new directory in which this folder can be replayed. */
+  /** Returns the path of a new temporary directory, in which the log of `folder` can be replayed. */
   scratchFor(folder: MarketFolder): string;
 }
 
 export interface LocalData {
   readonly origin: Pick<Origin, "market" | "cluster" | "secret" | "restorations">;
   /**
-   * The replicas on this host. The list is empty for a running market, because its log shippers check the market's own
-   * folder.
+   * The order replicas whose files are on this host. The list is empty while the market runs, because the log shippers
+   * then compare the log with the market's own archive folder.
    */
   readonly replicas: readonly StoredReplica[];
-  /** An index near the end of the log. */
+  /** A log index near the end of the local log. The search for the archive's last segment starts there. */
   readonly recentIndex: number;
-  /** Resolves to `undefined` if the market runs. */
+  /** Gives access to the stopped market's files. Resolves to `undefined` if the market is running on any host. */
   ifStopped(): Promise<StoppedMarket | undefined>;
 }
 
@@ -68,7 +68,7 @@ const openArchivedMarket = async ({ objects }: MarketFolder): Promise<ArchivedMa
   inventory: await takeInventory(objects),
 });
 
-/** Compares the end of the market's own folder with the best of its replicas. */
+/** Checks whether the log of any local replica contains the last entry of the market's own archive folder. */
 export async function compareReplicas(
   end: Inventory,
   { replicas }: LocalData,
@@ -77,7 +77,8 @@ export async function compareReplicas(
   for (const { readLog, database } of replicas) {
     const found = await compareLog(end, readLog);
     if (found === "contained") return found;
-    // A database may have the entries that its damaged log has lost.
+    // A log that ends before the archive is no proof of divergence: the replica's database may have the entries that a
+    // damaged log has lost.
     if (found === "unknown" || (found === "ahead" && (database?.index ?? 0) >= lastArchivedIndex(end)))
       isForked = false;
   }
@@ -100,9 +101,9 @@ export async function compareOwnFolder(
   });
   try {
     const stopped = await data.ifStopped();
-    // The log reaches beyond the archive, and this host has nothing else to compare.
+    // No divergence is known, and this host has no complete history to compare with the archive. So report nothing.
     if (!isForked && !stopped?.history?.isComplete) return { verdict: clearVerdict, isForked };
-    if (stopped?.history === undefined) return failed("the market's log does not continue it");
+    if (stopped?.history === undefined) return failed("the local log does not continue the archived log");
     const { has } = stopped.history;
     const known = { has, hasOriginal: has, carried: {}, acceptedIndex: 0 };
     const sales = await missingSales(await openArchivedMarket(folder), known, () =>
@@ -162,8 +163,8 @@ const lastRestoredAtMs = ({ restorations }: Pick<Origin, "restorations">): numbe
   Math.max(0, ...restorations.map(restoredAtMs));
 
 /**
- * Compares a folder that has no full copy to identify its market. The local data may have been restored from that
- * market, and then has its earlier sales.
+ * Compares an archive folder that has no full copy, so that its market cannot be identified. Only sales after the last
+ * local restore count, because the local data may have been restored from that market.
  */
 async function compareUnidentified(
   archive: ArchivedMarket,
@@ -175,7 +176,10 @@ async function compareUnidentified(
   return isSelling ? unknownSales(archive.inventory, noFullCopyReason) : uncheckedVerdict(noFullCopyReason);
 }
 
-/** Compares by replaying the folder. `shared` is the position at which a restore separated the two markets. */
+/**
+ * Replays another market's archived log to find sales that the local data lacks. `shared` is the position at which a
+ * restore separated the two markets.
+ */
 async function compareByReplay(
   folder: MarketFolder,
   data: LocalData,
@@ -186,8 +190,8 @@ async function compareByReplay(
   const [archive, stopped] = [await openArchivedMarket(folder), await data.ifStopped()];
   const history = stopped?.history?.isComplete ? stopped.history : undefined;
   const known: KnownSales = {
-    // Without the replicas' files, the list of restorations shows which changes are shared. A change that a restore
-    // carried over is counted only in its original folder.
+    // If the replicas' files cannot be read, assume that the local data has every change up to position `shared`. A
+    // change that a restore copied into another market is counted only in the folder of the market that made it.
     has: history?.has ?? ((position) => position <= shared),
     hasOriginal: history?.has ?? (() => true),
     carried: maxPerKey(restorations.map(({ carriedThrough = {} }) => carriedThrough)),

@@ -1,4 +1,7 @@
-/** Compares a replica's log with the end of its market's folder in the archive. This reads only keys and a few entries. */
+/**
+ * Compares a replica's log with the end of its market's folder in the archive. This reads only object keys and a few
+ * log entries.
+ */
 import type { EntryId, LogEntry } from "../../../replication/log/port.ts";
 import { type Inventory, lastArchivedIndex } from "../maintenance/inventory.ts";
 import { listCopies } from "../objects/full-copy.ts";
@@ -6,20 +9,26 @@ import type { MarketObjects } from "../objects/objects.ts";
 import { fingerprintOf, listSegments } from "../objects/segment.ts";
 
 /**
- * Calls `each` with the log's entries from the index `from` on, until it returns false. A payload is valid only during the
- * call. Resolves to the log's base: the last entry that was compacted. A damaged log ends early, and a lost one is empty.
+ * Calls `each` with the log's entries, starting at index `from`, until `each` returns false. An entry's payload is
+ * valid only during that call. Resolves to the log's base: the last entry that was compacted. A damaged log ends early,
+ * and a lost log is empty.
  */
 export type ReadStoredLog = (from: number, each: (entry: LogEntry) => boolean) => Promise<EntryId>;
 
 /**
+ * How a replica's log relates to the archive:
  * - `contained`: the log has the archive's last entry, and therefore continues its history.
- * - `ahead`: the log ends before the archive.
- * - `forked`: they have different entries with the same index.
- * - `unknown`: the entry is compacted, or is empty and so cannot be compared, or the archive ends with a full copy.
+ * - `ahead`: the archive is ahead: the log ends before the archive's last entry.
+ * - `forked`: the log and the archive have different entries at the same index.
+ * - `unknown`: the two cannot be compared, because the log has compacted that entry, the entry is empty, or the archive
+ *   ends with a full copy.
  */
 export type LogComparison = "contained" | "ahead" | "forked" | "unknown";
 
-/** Lists the full copies and the last segment. A week has up to 600,000 segments, so the search begins at the index `near`. */
+/**
+ * Lists the archive's full copies and its last log segment. A week of archive has up to 600,000 segments, so the search
+ * for the last one begins near the log index `near`.
+ */
 export async function listArchiveEnd(objects: MarketObjects, near: number): Promise<Inventory> {
   const copies = await listCopies(objects);
   for (let back = 256; ; back *= 16) {

@@ -2,7 +2,7 @@
 import type { MarketObjects } from "../objects/objects.ts";
 import { readNote, writeNote } from "../shipping/local-notes.ts";
 
-/** The flags of the last start that had an archive. */
+/** The archive's location and the `--ignore-archived` values, as given at the last start that had an archive. */
 export interface StartNote {
   readonly location: string;
   readonly ignored: readonly string[];
@@ -14,7 +14,7 @@ export const readStartNote = (notes: MarketObjects): Promise<StartNote | undefin
 export const writeStartNote = (notes: MarketObjects, note: StartNote): Promise<void> =>
   writeNote(notes, "start.json", note);
 
-/** A market's folder, or the whole archive. */
+/** A place that was compared with the local data: one market's archive folder, or the whole archive. */
 export interface ComparedLocation {
   readonly id: string;
   readonly location: string;
@@ -42,8 +42,8 @@ export const writeFolderNote = (
 ): Promise<void> => writeNote(notes, `compared/${id}.json`, { ...note, location });
 
 /**
- * The time at which version 0.4 created this market although the archive already held the market with this id; 0 if
- * that did not happen.
+ * Returns the time (Unix milliseconds) at which version 0.4 created the local market, although the archive already held
+ * the market with this `id`. Returns 0 if that did not happen.
  */
 export async function legacyOverrideTimeMs(notes: MarketObjects, id: string): Promise<number> {
   const note = await readNote<{ atMs: number; checked: readonly string[] }>(notes, "creation.json");

@@ -1,6 +1,6 @@
 /**
- * Determines which changes a host's data contains. Position and time identify a change: data that was rolled back to an
- * older copy reuses the same positions, but at other times.
+ * Determines which changes a host's data contains. A change is identified by its position and its time together: data
+ * that was rolled back to an older copy reuses the same positions, but at other times.
  */
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import type { ReadOnlyView } from "../../sqlite/read-only-view.ts";
@@ -16,7 +16,7 @@ export interface StoredReplica {
 export type HasChange = (position: number, atMs: number) => boolean;
 
 export interface LocalHistory {
-  /** Whether any replica has the change. One is enough, because the others catch up from it. */
+  /** Whether any local replica has the change. One replica is enough, because the others will catch up from it. */
   readonly has: HasChange;
   /** Whether every replica's history could be read. If not, `has` may return false for a change that a log contains. */
   readonly isComplete: boolean;

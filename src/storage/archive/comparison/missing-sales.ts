@@ -31,22 +31,27 @@ export interface KnownSales {
   readonly has: HasChange;
   /** Whether the local data has the original of a change that a restore carried over into the archived market. */
   readonly hasOriginal: HasChange;
-  /** The changes to orders that restores of the local data have carried over, or undone on request. */
+  /**
+   * The changes to orders that earlier restores have already copied into the local data, or undone at the operator's
+   * request.
+   */
   readonly carried: Branches;
   /** Log entries up to this index are ignored, because the operator has accepted their loss. */
   readonly acceptedIndex: number;
 }
 
 export interface Difference extends MissingSales {
-  /** Whether the data lacks any change, even one that is no sale. */
+  /** Whether the local data lacks any archived change at all, including changes that are not sales. */
   readonly lacksChanges: boolean;
   /** The last log index and the last position that were replayed. */
   readonly end: { readonly index: number; readonly position: number };
 }
 
 /**
- * Scans the commands after a given index and time, without replaying them. The result is `selling` if one of them may
- * be a sale, and `unreadable` if no readable command is, but some could not be read.
+ * Scans the archived commands after a given log index and time, without replaying them. Returns:
+ * - `selling` if at least one of them may be a sale;
+ * - `unreadable` if no readable command may be a sale, but some entries could not be read;
+ * - `harmless` otherwise.
  */
 export async function classifyCommandsAfter(
   archive: ArchivedMarket,
@@ -65,8 +70,8 @@ export async function classifyCommandsAfter(
 }
 
 /**
- * Replays a small archive in memory, and a larger one in the directory that `scratch` names. Throws `ArchiveFailure` if
- * nothing can be replayed.
+ * Counts the archived sales that the local data lacks. A small archive is replayed in memory, and a larger one in the
+ * directory that `scratch` returns. Throws `ArchiveFailure` if nothing can be replayed.
  */
 export async function missingSales(
   archive: ArchivedMarket,
@@ -78,7 +83,7 @@ export async function missingSales(
   if (small !== undefined) return await differenceOf(archive, small, known);
   if (scratch === undefined)
     throw new ArchiveFailure(
-      "the folder is damaged or large, so it can be compared only when the whole market starts",
+      "the archive folder is damaged or too large to replay in memory, so it can be compared only when the market starts after all its hosts were stopped",
     );
   const directory = scratch();
   const copy = await findIntactCopy(archive, Number.POSITIVE_INFINITY, () => {});
@@ -122,7 +127,10 @@ async function differenceOf(
   return { ...found, holds: openHolds.size, problem, end: { index: last.index, position: market.position } };
 }
 
-/** A restore repeats changes at new positions, so the data may have this one at another position. */
+/**
+ * Whether the local data already has this archived change under another position. That happens because a restore
+ * repeats changes at new positions.
+ */
 function isKnownCopy(row: ChangeRow<JournalChange>, { hasOriginal, carried }: KnownSales): boolean {
   const original = carriedFromOf(row);
   if (original === undefined) return isFromRestore(row) || branchesCover(carried, row.position);
@@ -144,7 +152,10 @@ async function lastSharedPosition(end: NewestState, has: HasChange): Promise<num
   return low;
 }
 
-/** The position after the entry with this index, or 0 if a gap hides it. */
+/**
+ * The market's position just after the log entry with this index was applied. Returns 0 if a gap in the archived log
+ * makes it unknown.
+ */
 async function positionAt(archive: ArchivedMarket, end: NewestState, index: number): Promise<number> {
   if (index === 0) return 0;
   let [found, reached]: [number, number] = [end.market.position, index];

@@ -1,6 +1,6 @@
 /**
- * Records the findings of an archive comparison as local notes and standing warnings, for a market that is running or
- * starting.
+ * Records the findings of an archive comparison, for a market that is running or starting. They are stored as notes on
+ * this host, and as warnings that stay until the operator acknowledges them.
  */
 import { isoTime } from "../../../lib/iso-time.ts";
 import { shellWord } from "../../../lib/shell-word.ts";
@@ -29,7 +29,7 @@ export function salesText({ orders, holds, others, untilMs, problem }: MissingSa
   return `${counts === "" ? "an unknown number of orders" : `at least ${counts}`} ${until} (${problem})`;
 }
 
-/** Whether the verdict has counted missing sales, rather than only suspecting some. */
+/** Whether the comparison found definite missing sales, as opposed to only suspecting that some are missing. */
 export function hasCountedSales(verdict: Verdict): boolean {
   if (verdict.kind === "missing") return hasSales(verdict.sales);
   return verdict.kind === "unrelated" && (verdict.summary.orders > 0 || verdict.summary.hasHolds === true);
@@ -39,9 +39,9 @@ export function warningOf({ id, location, of, verdict, end }: Finding): ArchiveW
   if (verdict.kind === "unchecked") {
     return {
       title: "was not checked for sales that this market lacks",
-      meaning: `${location} cannot be compared: ${verdict.reason}. If it has such sales, their units are sold again.`,
+      meaning: `${location} cannot be compared: ${verdict.reason}. If it has sales that this market lacks, those units may be sold twice.`,
       advice:
-        "This warning ends when the comparison succeeds. If it cannot, make sure that this data is the newest.",
+        "This warning ends when the comparison succeeds. If it keeps failing, make sure that this data directory has the market's newest data.",
       isProvisional: true,
     };
   }
@@ -49,14 +49,14 @@ export function warningOf({ id, location, of, verdict, end }: Finding): ArchiveW
     if (!verdict.isSuccessor) return undefined;
     return {
       title: "has a newer restore of this market",
-      meaning: `${location} has sold nothing yet. Once it does, units may be sold twice, and \`up\` refuses this data.`,
-      advice: "Stop one of the two markets. Start a trial restore without --archive.",
+      meaning: `The restored market in ${location} has sold nothing yet. Once it does, units may be sold twice, and \`up\` will refuse this data directory.`,
+      advice: "Stop one of the two markets. If the restore is only a trial, start it without --archive.",
     };
   }
   const sales = verdict.kind === "missing" ? salesText(verdict.sales) : ordersText(verdict.summary);
   return {
     title: `${hasCountedSales(verdict) ? "has" : "may have"} sales that this market lacks, so units may be sold twice`,
-    meaning: `${location} has ${sales}.${of === "own" ? "" : " `up` refuses this data until you acknowledge that it goes on without them."}`,
+    meaning: `${location} has ${sales}.${of === "own" ? "" : " `up` refuses this data directory until you acknowledge that the market continues without those sales."}`,
     advice: `To continue from those sales instead, export this market's orders, stop it, and run \`bazaar restore ${shellWord(location)} --data DIR\`.`,
     ...(of === "other" && end !== undefined && { accepts: { id, index: end } }),
   };
@@ -74,8 +74,8 @@ export async function recordFinding(
   const before = await readFolderNote(notes, finding);
   const warning = warningOf(finding);
   const isUnchecked = verdict.kind === "unchecked";
-  // A warning that was acknowledged is not repeated. A start without a comparison always warns, though, because the
-  // data may have been replaced.
+  // Do not repeat a "not checked" warning, which the operator may have acknowledged. But always warn if the market
+  // starts without having been compared with its own folder, because the local data may have been replaced.
   const isRepeated = isUnchecked && before.isUnchecked && !(isStart && of !== "other");
   const topic = isUnchecked ? "unchecked" : verdict.kind === "clear" ? "successor" : "missing-sales";
   if (warning !== undefined && !isRepeated) await raiseWarning(notes, `${topic}-${id}`, warning);
@@ -89,8 +89,9 @@ export async function recordFinding(
 }
 
 /**
- * Repeats the comparison for a running market, after a shipper has found that the market continues its own folder. Also
- * copies the operator's choices into that folder, where other hosts and restores find them.
+ * Repeats the archive comparison while the market runs, once a log shipper has found that the log continues the
+ * market's own archive folder. Also copies the losses that the operator has accepted into that folder, where other
+ * hosts and restores can read them.
  */
 export async function compareWhileRunning(
   storage: Objects,

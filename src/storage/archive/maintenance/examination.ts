@@ -1,4 +1,7 @@
-/** Finds out whether an archive can be restored. It lists everything only when its copies or its damage have changed. */
+/**
+ * Finds out whether an archive can be restored. All segments are listed again only if the set of full copies or of
+ * damaged objects has changed.
+ */
 import { hash } from "node:crypto";
 import type { ArchiveSurvey } from "../../../protocol/archive.ts";
 import { type FullCopy, hasAllParts } from "../objects/full-copy.ts";
@@ -14,7 +17,10 @@ export interface Examination extends Inventory {
   readonly survey: ArchiveSurvey;
 }
 
-/** Examines the archive, and updates `findings`. `through` is the index of an entry that the archive must include. */
+/**
+ * Examines the archive, and updates `findings`. `through` is the index of a log entry that the archive must include to
+ * count as restorable.
+ */
 export async function examineArchive(
   objects: MarketObjects,
   findings: Findings,
@@ -49,7 +55,10 @@ export async function examineArchive(
   };
 }
 
-/** The segments after the newest copy are always listed, because the newest state needs them. */
+/**
+ * Lists the undamaged segments, reusing the cached listing for older ones. Segments after the newest full copy are
+ * always listed afresh, because restoring the newest state needs them.
+ */
 async function listIntactSegments(
   objects: MarketObjects,
   findings: Findings,

@@ -9,7 +9,7 @@ import type { MarketObjects } from "../objects/objects.ts";
 import type { Segment } from "../objects/segment.ts";
 import { persistentRead } from "./persistent-read.ts";
 
-/** The number in this key is the version of the file format. */
+/** The object key under which the findings are stored. The number in it is the version of the file format. */
 const findingsKey = "findings-1.json.gz";
 
 /** The state that one maintenance run passes to the next. Times are Unix milliseconds. */
@@ -19,13 +19,13 @@ export interface Findings {
   survey?: ArchiveSurvey;
   /** The keys of damaged segments and the folders of damaged copies, each with the index of its last entry. */
   readonly damaged: Record<string, number>;
-  /** The time since which every verification has failed on an object that the storage did not return. */
+  /** The time since which every verification run has failed because the storage did not return some object. */
   unreadableSinceMs: number | undefined;
   /** Segments that end after this index have not been verified yet. */
   verifiedThrough: number;
   /**
-   * The progress of re-verifying older segments. Segments that end before `below` are still to do; 0 means that the
-   * pass is complete.
+   * The progress of the pass that verifies older segments again. Segments that end before the log index `below` are
+   * still to be verified; 0 means that the pass is complete.
    */
   sweep: { readonly below: number; readonly begunMs: number; readonly continuedMs: number };
   /** The full copy that last passed verification. */
@@ -37,7 +37,7 @@ export interface Findings {
   listed?: { readonly segments: readonly Segment[]; readonly validFor: string };
 }
 
-/** Resets the findings, keeping only the known damage and failures. */
+/** Returns empty findings that keep only the examining replicas, the known damage and the time of read failures. */
 export const freshFindings = ({
   surveyors = [],
   damaged = {},

@@ -1,6 +1,7 @@
 /**
- * Notices that the market's folder in the archive has vanished, as it does when a volume is unmounted. The next write
- * creates the folder again, so its existence proves nothing. Each host therefore leaves a marker with a random name in it.
+ * Detects that the market's folder in the archive has vanished, as it does when a volume is unmounted. The next write
+ * creates the folder again, so its existence proves nothing. Each host therefore writes a marker object with a random
+ * name into the folder, and checks that the marker is still there.
  */
 import { randomUUID } from "node:crypto";
 import { isoTime } from "../../../lib/iso-time.ts";
@@ -17,7 +18,10 @@ interface MarkerNote {
   readonly vanished?: string;
 }
 
-/** Raises a standing warning if this host's marker has vanished from the archive. `folder` is the path or URL of `objects`. */
+/**
+ * Raises a warning, which stays until the operator acknowledges it, if this host's marker object has vanished from the
+ * archive. `folder` is the path or URL of `objects`.
+ */
 export async function checkMarker(
   objects: MarketObjects,
   notes: MarketObjects,
@@ -29,8 +33,8 @@ export async function checkMarker(
     const isAcknowledged = known.vanished !== undefined && (await standingWarnings(notes)).size === 0;
     const markers = await keysOf(objects, markersFolder);
     if (markers.includes(known.marker)) {
-      // The operator has accepted the current folder. The earlier folder may be hidden under the mount point, and
-      // reappear after an unmount.
+      // The operator has acknowledged the warning, so forget the vanished folder's marker. That folder may be hidden
+      // under the mount point, and its reappearance after an unmount must raise a new warning.
       if (isAcknowledged) await writeNote(notes, noteKey, { folder, marker: known.marker });
       return;
     }

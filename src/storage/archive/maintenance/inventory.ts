@@ -10,7 +10,7 @@ export interface Inventory {
   /** The full copies, in ascending order of log index. */
   readonly copies: readonly FullCopy[];
   readonly unfinished: readonly CopyFolder[];
-  /** The segments, in ascending order of their last index. */
+  /** The log segments, in ascending order of the index of their last entry. */
   readonly segments: readonly Segment[];
 }
 
@@ -24,17 +24,18 @@ export interface RestorableSpan {
 export async function takeInventory(objects: MarketObjects): Promise<Inventory> {
   const before = await listCopies(objects);
   const segments = await listSegments(objects);
-  // A copy that was pruned meanwhile has lost its segments, which would look like a gap.
+  // List the full copies again, and drop any that was pruned meanwhile. Its segments were deleted too, which would look
+  // like a gap in the log.
   const after = await listCopies(objects);
   const copies = before.copies.filter(({ folder }) => after.copies.some((copy) => copy.folder === folder));
   return { ...after, ...(copies.length > 0 && { copies }), segments };
 }
 
-/** The index of the newest entry that anything in the archive includes. */
+/** The index of the newest log entry that is in the archive, in either a full copy or a segment. */
 export const lastArchivedIndex = ({ copies, segments }: Inventory): number =>
   Math.max(copies.at(-1)?.index ?? 0, segments.at(-1)?.last ?? 0);
 
-/** The restorable periods, oldest first. Between any two of them, the archive lacks entries. */
+/** The restorable periods, oldest first. Consecutive periods are separated by log entries that the archive lacks. */
 export function spansOf({ copies, segments }: Inventory): readonly RestorableSpan[] {
   const spans: RestorableSpan[] = [];
   for (const { index, atMs } of copies.filter(hasAllParts)) {
@@ -50,7 +51,10 @@ export function spansOf({ copies, segments }: Inventory): readonly RestorableSpa
   return spans;
 }
 
-/** Describes each span for `restore`. Entries after the index `logEnd` may still arrive, so their absence is no gap. */
+/**
+ * Formats each restorable period as a line for the output of `restore`. Entries after the log index `logEnd` may still
+ * be archived, so their absence is not reported as a gap.
+ */
 export function spanLines(spans: readonly RestorableSpan[], logEnd: number): readonly string[] {
   return spans.map(({ fromMs, toMs }, i) => {
     const before = spans[i - 1];
@@ -61,13 +65,14 @@ export function spanLines(spans: readonly RestorableSpan[], logEnd: number): rea
 }
 
 /**
- * Summarises whether the archive can be restored. It must include the entry at `through`, because the keys alone do not
- * reveal entries that a shipper had to skip.
+ * Summarises whether the archive can be restored. To count as restorable, it must include the log entry at index
+ * `through`: the object keys alone do not reveal that a log shipper had to skip entries.
  */
 export function surveyOf(inventory: Inventory, through: number): ArchiveSurvey {
   const spans = spansOf(inventory);
   const newest = inventory.copies.findLast(hasAllParts);
-  // The newest copy may be ahead of the segments for a moment. That is no gap unless later segments exist.
+  // The newest full copy may be ahead of the archived log for a moment. That counts as a gap only if later segments
+  // exist.
   const end = Math.max(through, inventory.segments.at(-1)?.last ?? 0);
   const gaps = spans.flatMap((span, i) => {
     const next = spans[i + 1];

@@ -10,7 +10,7 @@ import { encodeSegment, segmentOf } from "../objects/segment.ts";
 import { takeInventory } from "./inventory.ts";
 import { maintainArchive } from "./maintain-archive.ts";
 
-/** An archive with one entry in each segment. */
+/** An in-memory archive for these tests, with one log entry in each segment. */
 class Archive {
   readonly objects = new MemoryObjects();
   survey: ArchiveSurvey | undefined;
@@ -80,7 +80,7 @@ test("a gap in the archived log triggers a full copy, and is still reported afte
   });
 });
 
-test("maintenance deletes nothing under a clock far ahead, and makes progress on a full or locked archive", async (t) => {
+test("maintenance deletes nothing when the clock jumps a year ahead, and a refused delete or write does not block its other work", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
   const archive = new Archive();
   for (const days of [0, 1, 1]) {

@@ -22,7 +22,7 @@ import { checkMarker } from "./folder-marker.ts";
 import { persistentRead } from "./persistent-read.ts";
 import { verifySegments } from "./verification.ts";
 
-/** How many examining replicas the findings remember. No market has that many replicas. */
+/** The maximum number of replica ids in the findings' list of `surveyors`. It exceeds the size of any market. */
 const rememberedSurveyorsMax = 32;
 /** An unfinished copy is deleted when nothing was written to it for this long. */
 const abandonedCopyMs = 60 * 60_000;
@@ -38,7 +38,7 @@ export interface MaintenanceOptions extends MaintenanceRun {
   readonly objects: MarketObjects;
   /** The path or URL of `objects`. */
   readonly folder: string;
-  /** The notes of this host (storage/archive/shipping/local-notes.ts). */
+  /** This host's notes about the archive, kept on its local disk (see storage/archive/shipping/local-notes.ts). */
   readonly notes: MarketObjects;
   readonly keepDays: number;
   readonly origin: Origin;
@@ -73,7 +73,10 @@ export async function maintainArchive(maintenance: MaintenanceOptions): Promise<
   }
 }
 
-/** Verifies a part of the archive. If that fails, its progress is not stored, because objects were skipped. */
+/**
+ * Verifies a part of the archive. If verification fails, its progress is not stored, because it may have skipped
+ * objects.
+ */
 async function verify(
   { objects, through, now }: MaintenanceOptions,
   findings: Findings,
@@ -93,8 +96,9 @@ async function verify(
 }
 
 /**
- * If replicas share an archive, only the one that examined it last keeps doing so. The others reuse its result, unless
- * that is overdue or shows a problem.
+ * Returns another replica's recent examination of the archive, or `undefined` if this replica must examine it. Of the
+ * replicas that share an archive, only the one that examined it last keeps doing so. The others reuse its result,
+ * unless that is outdated or shows a problem.
  */
 function otherReplicasSurvey(
   { surveyors, survey }: Findings,
@@ -118,7 +122,8 @@ async function updateMetadataAndCopy(
 ): Promise<void> {
   await checkMarker(objects, notes, folder);
   const current = Buffer.from(JSON.stringify({ market: origin.market, tokenHash: origin.tokenHash }));
-  // Some providers allow only one write a second to a key.
+  // Write the metadata only if it has changed, because some storage providers allow only one write a second to an
+  // object.
   if (!(await persistentRead(objects, () => isStored(objects, currentMetadataKey, current))))
     await putVerified(objects, currentMetadataKey, current);
   await writeFindings(objects, findings);
@@ -135,13 +140,14 @@ async function updateMetadataAndCopy(
   }
   report((await examineArchive(objects, findings, through, now())).survey);
   if (isRequested) await endCopyRequest(notes);
-  // The provider may refuse a second write so soon. That is harmless: the next run only has more to read.
+  // The storage provider may refuse a second write of the findings so soon. That is harmless: the next maintenance run
+  // only has to read more.
   await writeFindings(objects, findings).catch(() => {});
 }
 
 /**
- * Deletes everything before the newest copy from which the start of the retention period can be restored. Returns
- * whether there was a copy to delete.
+ * Deletes the full copies and segments that the retention period does not need: everything before the newest full copy
+ * that is older than the period. Returns whether any full copy was deleted.
  */
 async function prune(
   objects: MarketObjects,
@@ -152,7 +158,8 @@ async function prune(
   for (const copy of unfinished) if (nowMs - copy.atMs > abandonedCopyMs) await deleteCopy(objects, copy);
   // A copy must be too old by both this host's clock and the leader's, because either clock may be wrong.
   const oldestMs = Math.min(nowMs, segments.at(-1)?.atMs ?? 0) - keepDays * dayMs;
-  // On one machine, both clocks are the same. So always keep as many copies as the retention period normally produces.
+  // On a single machine, those two clocks are the same, and may both be wrong. So always keep as many full copies as
+  // the retention period normally produces.
   const kept = Math.ceil((keepDays * dayMs) / fullCopyEveryMs(keepDays));
   const base = copies
     .filter(hasAllParts)
@@ -169,7 +176,7 @@ async function prune(
     return true;
   }
   for (const copy of older) await deleteCopy(objects, copy);
-  // The newest segment stays, because shippers continue from it.
+  // Never delete the newest segment, because the log shippers use it to find where to continue.
   const end = keyBefore(Math.min(base.index + 1, segments.at(-1)?.last ?? 0));
   for await (const key of objects.list(segmentsFolder)) {
     if (key >= end) break;

@@ -7,8 +7,9 @@ import { getIfPresent, keysOf, type MarketObjects } from "../objects/objects.ts"
 const attempts = 3;
 
 /**
- * The first truthy result of `read`, or `undefined` if every attempt fails. Throws if the whole storage fails.
- * `onFailure` is called with each error that `read` throws while the rest of the storage works, and may rethrow it.
+ * Calls `read` up to three times, and returns its first truthy result, or `undefined` if there is none. Throws if the
+ * whole storage is failing. If `read` throws while the rest of the storage works, the error is passed to `onFailure`,
+ * which may rethrow it.
  */
 export async function persistentRead<Result>(
   objects: MarketObjects,
@@ -20,7 +21,8 @@ export async function persistentRead<Result>(
       const result = await read();
       if (result) return result;
     } catch (error) {
-      // Probe with a key that does not exist, because a storage may refuse all reads while listing still works.
+      // Check that the rest of the storage works. Besides listing, read a key that does not exist, because a storage
+      // may refuse all reads while listing still works.
       await getIfPresent(objects, "probe");
       await keysOf(objects, "copies/");
       onFailure?.(error);

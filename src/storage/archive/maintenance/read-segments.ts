@@ -1,4 +1,4 @@
-/** Reads many segments in order. A day may have 86,400, so several are fetched ahead. */
+/** Reads many archived log segments in order. One day may have 86,400 segments, so several are fetched ahead. */
 
 import { listCopies } from "../objects/full-copy.ts";
 import { getIfPresent, type MarketObjects } from "../objects/objects.ts";

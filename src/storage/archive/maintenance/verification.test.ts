@@ -1,4 +1,6 @@
-/** Tests which damage to its archive a running market detects, and how many requests that takes. */
+/**
+ * Tests which kinds of damage to its archive a running market detects, and how many storage requests it needs for that.
+ */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { dayMs } from "../../../lib/iso-time.ts";
@@ -66,7 +68,7 @@ for (const [folder, place] of [
         assert.equal(market.status.gaps?.length, folder === "log/" ? 1 : 0);
       });
 
-test("verification begins with the newest segments, stays within its budget, and eventually covers all", async (t) => {
+test("verification reads the newest segments first, stays within its read budget, and eventually reads every segment", async (t) => {
   const objects = new MemoryObjects();
   const keys = Array.from(
     { length: 3_200 },
@@ -122,7 +124,7 @@ for (const [folder, reason, minutes] of [
   ["copies/", "unavailable", 5],
   ["", "forbidden", 60],
 ] as const)
-  test(`objects in /${folder} do not count as damaged after being ${reason} twice for ${minutes} minutes`, async (t) => {
+  test(`archive objects in /${folder} are not reported as damaged after two outages of ${minutes} minutes in which reads fail as ${reason}`, async (t) => {
     const { objects, market, copies, assertWhole } = await started(t);
     const get = objects.get.bind(objects);
     for (let outage = 0; outage < 2; outage++) {
@@ -151,7 +153,7 @@ test("a storage that lists but refuses all reads is not reported as damaged", as
   assert.equal(await copies(), 1);
 });
 
-test("a full copy that can be read again no longer counts as damaged after a start", async (t) => {
+test("a full copy that was damaged and is readable again is no longer reported as damaged after a restart", async (t) => {
   const { objects, market } = await started(t);
   const key = (await keysOf(objects, "copies/")).at(-1) ?? "";
   const bytes = await objects.get(key);
@@ -163,7 +165,7 @@ test("a full copy that can be read again no longer counts as damaged after a sta
   }
 });
 
-test("the loss of a volume is reported although the mount point has an older folder", async () => {
+test("unmounting the archive's volume raises a warning, even if an older archive folder lies under the mount point", async () => {
   const [mountPoint, volume, notes] = [new MemoryObjects(), new MemoryObjects(), new MemoryObjects()];
   const counts: number[] = [];
   for (const objects of [mountPoint, volume, volume, mountPoint]) {
@@ -175,7 +177,7 @@ test("the loss of a volume is reported although the mount point has an older fol
   assert.deepEqual(counts, [0, 1, 0, 1]);
 });
 
-test("an operator's request triggers exactly one full copy", async (t) => {
+test("when the operator requests a full copy, the replicas together take exactly one", async (t) => {
   const { market, copies } = await started(t);
   await requestCopy(market.notes);
   await market.run(10);
@@ -198,7 +200,7 @@ test("a full copy of an idle market leaves no gap, because the log up to it is a
   assert.match(await shown(), /^archive .*$/);
 });
 
-test("each loss of the archive folder is reported until acknowledged, but its reappearance is not", async (t) => {
+test("a vanished archive folder raises a warning until the operator acknowledges it, and the folder's return raises none", async (t) => {
   const { objects, market, assertWhole } = await started(t);
   const warnings = () => market.archivers.map(({ status }) => status.warnings?.length);
   let hidden = new Map<string, Uint8Array>();
@@ -259,7 +261,7 @@ test("a market warns if it stops before its first full copy", async (t) => {
   assert.equal(await stop(), "", "an earlier start has taken the copy");
 });
 
-test("a healthy archive is rarely listed, and market.json is written only if it differs", async (t) => {
+test("maintenance of a healthy archive makes few list requests, and rewrites market.json only if its content differs", async (t) => {
   const { objects, market } = await started(t);
   const [lists, puts] = [t.mock.method(objects, "list").mock, t.mock.method(objects, "put").mock];
   const writes = (name: string) => puts.calls.filter(({ arguments: [key] }) => key.startsWith(name)).length;
@@ -289,7 +291,7 @@ test("followers archive entries within five seconds if the leader cannot write, 
   }
 });
 
-test("a check and a restore distinguish pruned objects from lost ones", async (t) => {
+test("checking or restoring an archive does not mistake objects that were pruned meanwhile for lost ones", async (t) => {
   const { objects, market } = await started(t);
   const passDays = async (): Promise<void> => {
     for (let day = 0; day < 4; day++) await market.skip(dayMs);

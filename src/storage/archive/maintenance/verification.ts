@@ -8,22 +8,27 @@ import type { Findings } from "./findings.ts";
 import { persistentRead } from "./persistent-read.ts";
 
 const mebibyte = 1024 * 1024;
-/** How much the verification may read in one period. A busy market writes about 750 segments in that time. */
+/**
+ * How much of the archive verification may read in one period of `periodMs`. A busy market writes about 750 segments in
+ * that time.
+ */
 const readBudget = {
   periodMs: 15 * 60_000,
   segments: 1_500,
   segmentBytes: 256 * mebibyte,
   copyBytes: 8 * mebibyte,
 } as const;
-/** An archive that does not fit into one budget is read at most this often. */
+/**
+ * The minimum interval between two complete verifications of an archive that is too large for one period's read budget.
+ */
 const sweepEveryMs = dayMs;
 const concurrentReads = 8;
-/** An object that the storage has not returned for this long counts as damaged, so that a full copy replaces it. */
+/** An object that has been unreadable for this long counts as damaged, which causes a new full copy to be taken. */
 const unreadableMaxMs = 10 * 60_000;
 
 /**
- * Corrupt bytes prove damage, but a failed request does not. So this rethrows the error until the failures have lasted
- * `unreadableMaxMs`.
+ * Rethrows a failure to read an object, until such failures have lasted for `unreadableMaxMs`. Only then does the
+ * object count as damaged: corrupt bytes prove damage, but a failed request does not.
  */
 function rethrowUnlessPersistent(findings: Findings, key: string, nowMs: number, failure: unknown): void {
   if (key in findings.damaged) return;
@@ -32,8 +37,8 @@ function rethrowUnlessPersistent(findings: Findings, key: string, nowMs: number,
 }
 
 /**
- * Reads the new segments, newest first, and older ones with the rest of the budget. `end` is approximately the newest
- * index.
+ * Verifies the segments that are new since the last run, newest first, and then older segments with the rest of the
+ * read budget. `end` is approximately the newest archived log index.
  */
 export async function verifySegments(
   objects: MarketObjects,
@@ -55,7 +60,10 @@ export async function verifySegments(
     else findings.damaged[segment.key] = segment.last;
     findings.verifiedThrough = Math.max(findings.verifiedThrough, segment.last);
   };
-  /** Returns the index below which to continue; 0 if all were read. */
+  /**
+   * Verifies segments in this range of log indexes, newest first, until the budget is spent. Returns the index below
+   * which segments are still unread, or 0 if all were read.
+   */
   const verifyBetween = async (from: number, below: number): Promise<number> => {
     const unread = await newestSegments(objects, { from, below, end }, left.segments + 1);
     while (unread.length > 0 && left.segments > 0 && left.bytes > 0)
@@ -76,8 +84,8 @@ export async function verifySegments(
 }
 
 /**
- * Lists up to `count` segments that end in the range, newest first. The storage lists only in ascending order, so this
- * tries ever wider windows.
+ * Lists up to `count` segments whose last index is at least `from` and less than `below`, newest first. The storage
+ * lists only in ascending order, so this lists ever wider index ranges, going backwards.
  */
 async function newestSegments(
   objects: MarketObjects,

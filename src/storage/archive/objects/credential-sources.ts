@@ -1,6 +1,7 @@
 /**
- * Where the credentials for S3 come from. The variables choose one source, and no other is tried: Amazon's chain of
- * providers would answer a misspelt profile with the machine's role, or with a timeout of the metadata service.
+ * Chooses where the credentials for S3 come from. The environment variables select one source, and no other is tried.
+ * Amazon's default chain of providers is avoided: given a misspelt profile, it would fall back to the machine's role,
+ * or time out on the metadata service.
  */
 import { readFile } from "node:fs/promises";
 import { sourceFileVariable } from "../../../lib/command-line/setting.ts";
@@ -9,8 +10,9 @@ import type { CredentialSource } from "./credentials.ts";
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Chooses the source of credentials, without contacting or loading it. Returns `undefined` if the variables name no
- * source, or only half of an access key. Amazon's providers read `process.env`.
+ * Chooses the source of credentials, without contacting or loading it. Returns `undefined` if the environment variables
+ * name no source, or give only one of an access key's id and secret. Amazon's providers read `process.env`, not
+ * `environment`.
  */
 export function credentialSource(environment: Environment, region: string): CredentialSource | undefined {
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_PROFILE: profile } = environment;
@@ -45,8 +47,8 @@ export function credentialSource(environment: Environment, region: string): Cred
 }
 
 /**
- * An access key from the environment. Secrets that came from files are read again on renewal; while a file is missing
- * or empty, its last value is used.
+ * A credential source for an access key given in environment variables. A value that came from a file is read again
+ * whenever the credentials are renewed. While that file is missing or empty, its last value is used.
  */
 function accessKey(environment: Environment): CredentialSource {
   const values = { ...environment };

@@ -1,4 +1,7 @@
-/** Amazon's providers run in an environment in which every address and file that they know belongs to the test. */
+/**
+ * Tests the S3 credentials with Amazon's real credential providers. The environment variables point those providers
+ * only at servers and files that the test creates.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -15,7 +18,10 @@ import { MockS3 } from "./mock-s3.test-support.ts";
 const hourMs = 3_600_000;
 const role = "arn:aws:iam::123456789012:role/shop";
 
-/** Starts a fake of STS and of the credential services of containers and instances. The tokens are numbered. */
+/**
+ * Starts a local fake of AWS STS and of the credential services for containers and EC2 instances. It issues the session
+ * tokens `token-1`, `token-2` and so on.
+ */
 async function startIssuer(t: TestContext): Promise<string> {
   let issued = 0;
   const server = createServer(({ method, url = "" }, response) => {
@@ -70,7 +76,7 @@ const sources: Readonly<Record<string, Variables>> = {
 };
 
 for (const [name, variables] of Object.entries(sources)) {
-  test(`the credentials of ${name} are cached, and renewed when S3 rejects them`, async (t) => {
+  test(`S3 credentials obtained from ${name} are cached, and renewed when S3 rejects them`, async (t) => {
     const { s3, objects } = await start(t, variables);
     s3.fault = () =>
       s3.requests.length === 2 ? { kind: "refused", status: 400, code: "ExpiredToken" } : undefined;
@@ -83,7 +89,7 @@ for (const [name, variables] of Object.entries(sources)) {
   });
 }
 
-test("a misspelt profile or an incomplete access key is reported, without a fallback to the instance's role", async (t) => {
+test("a misspelt AWS profile or an incomplete access key is an error, and does not fall back to the EC2 instance's role", async (t) => {
   const instance = { AWS_EC2_METADATA_DISABLED: "false" };
   const { objects } = await start(t, () => ({ ...instance, AWS_PROFILE: "shpo" }));
   await assert.rejects(objects.folders(), /no credentials for S3 from AWS_PROFILE: .*shpo/);
@@ -93,7 +99,7 @@ test("a misspelt profile or an incomplete access key is reported, without a fall
   );
 });
 
-test("credentials are renewed before they expire, and stay in use until expiry if their source fails", async (t) => {
+test("S3 credentials are renewed before they expire; if renewal fails, the old ones are used until they expire", async (t) => {
   t.mock.timers.enable({ apis: ["Date"] });
   let loads = 0;
   const credentials = new Credentials({

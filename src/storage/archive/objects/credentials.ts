@@ -10,14 +10,14 @@ interface Keys {
 }
 
 export interface CredentialSource {
-  /** The source's name in messages. */
+  /** How error messages refer to this source of credentials. */
   readonly name: string;
   load(): Promise<Keys>;
 }
 
 /**
- * Temporary credentials are renewed after half their lifetime. Permanent credentials are renewed, and failed renewals
- * retried, after this time.
+ * The interval at which permanent credentials are reloaded, and at which a failed renewal is retried. Temporary
+ * credentials are instead renewed after half their lifetime.
  */
 const renewMs = 60_000;
 const timeoutMs = 20_000;

@@ -1,6 +1,6 @@
 /**
  * An archive in a directory, which may be on a network file system. Each method makes one system call at a time, so a
- * mount that hangs occupies only one of the threads that the log's writes need too.
+ * hung mount blocks only one thread of Node's I/O pool, which the replica also needs for writing its log.
  */
 import { randomBytes } from "node:crypto";
 import {
@@ -60,7 +60,7 @@ async function writeAndClose(handle: FileHandle, bytes: Uint8Array): Promise<voi
 export class DirectoryObjects implements Objects {
   readonly #root: string;
 
-  /** `root` is never created here. If it is missing, its volume is probably not mounted. */
+  /** This class never creates the directory `root`: if it is missing, its volume is probably not mounted. */
   constructor(root: string) {
     this.#root = root;
   }
@@ -83,7 +83,10 @@ export class DirectoryObjects implements Objects {
     }
   }
 
-  /** The list includes the `.part` files of interrupted writes, so that they are deleted with their neighbours. */
+  /**
+   * The listing includes the `.part` files that interrupted writes have left, so that pruning deletes them along with
+   * the objects around them.
+   */
   async *list(folder: string, after = ""): AsyncGenerator<string> {
     for (const name of await this.#names(folder)) {
       const key = folder + name;

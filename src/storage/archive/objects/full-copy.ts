@@ -1,8 +1,8 @@
 /**
- * A full copy in the archive: a backup file in parts, so that no object is large.
+ * Reads and writes a full copy of a market in the archive. It is a backup file, split into parts to keep objects small.
  *
- *     copies/ID/part-000000 …           the file
- *     copies/ID/alive-TIME              written every few seconds, so that nobody begins another copy
+ *     copies/ID/part-000000 …           the parts of the backup file
+ *     copies/ID/alive-TIME              a heartbeat during writing, so that no other replica begins a copy
  *     copies/ID/done-INDEX-TIME-BYTES   written last; INDEX is that of the last log entry that the copy includes
  */
 import { randomBytes } from "node:crypto";
@@ -14,10 +14,10 @@ import { Pruned } from "./pruned.ts";
 const partBytes = 8 * 1024 * 1024;
 const heartbeatMs = 10_000;
 
-/** The objects of one copy, complete or not. */
+/** The objects that make up one full copy of the market, whether or not the copy is complete. */
 export interface CopyFolder {
   readonly folder: string;
-  /** The keys in ascending order, so `done-` comes before the parts. */
+  /** The folder's object keys in ascending order, so the `done-` marker comes before the `part-` objects. */
   readonly keys: readonly string[];
   /** When the folder was last written to, in Unix milliseconds. */
   readonly atMs: number;
@@ -69,19 +69,19 @@ async function readPart(
   const bytes = await getIfPresent(objects, partKey(folder, part));
   if (bytes !== undefined) return bytes;
   const { copies } = await listCopies(objects);
-  // Pruning deletes `done-` before the parts.
+  // Pruning deletes a copy's `done-` marker before its parts, so a pruned copy is no longer listed as complete.
   const isPruned = copies.every((copy) => copy.folder !== folder) && index <= (copies.at(-1)?.index ?? -1);
-  throw isPruned ? new Pruned(folder) : new BackupDamaged("A part of it is missing.");
+  throw isPruned ? new Pruned(folder) : new BackupDamaged("A part of the full copy is missing.");
 }
 
-/** The copy as one file, to be read from its start to its end. */
+/** Presents the parts of a full copy as one backup file, which should be read sequentially. */
 export function openCopyAsFile(objects: MarketObjects, copy: FullCopy): BackupFile {
   const isWhole = hasAllParts(copy);
   let held: { readonly part: number; readonly bytes: Uint8Array } | undefined;
   return {
     stat: () => Promise.resolve({ size: copy.bytes }),
     async read(into, offset, length, position) {
-      if (!isWhole) throw new BackupDamaged("A part of it is missing.");
+      if (!isWhole) throw new BackupDamaged("A part of the full copy is missing.");
       const part = Math.floor(position / partBytes);
       if (held?.part !== part) held = { part, bytes: await readPart(objects, copy, part) };
       const bytes = held.bytes.subarray(position % partBytes, (position % partBytes) + length);
@@ -113,7 +113,7 @@ export class CopyOutput implements BackupOutput {
   constructor(objects: MarketObjects) {
     this.#objects = objects;
     const announce = (): void => {
-      // If this fails, another replica may take a copy too.
+      // Ignore a failed heartbeat write. At worst, another replica also takes a full copy.
       const put = (): Promise<void> => objects.put(`${this.#folder}alive-${Date.now()}`, new Uint8Array(0));
       this.#announcing = this.#announcing.then(put).catch(() => {});
     };
@@ -139,7 +139,7 @@ export class CopyOutput implements BackupOutput {
     await deleteCopy(this.#objects, { keys: await this.#keys("part-") });
   }
 
-  /** Completes the copy. `index` is the last log entry that it includes. */
+  /** Marks the full copy as complete. `index` is the index of the last log entry that it includes. */
   async finish(index: number): Promise<void> {
     const [folder, bytes] = [this.#folder, this.#bytes];
     if (bytes % partBytes > 0) await this.#putPart(bytes % partBytes);
@@ -153,7 +153,10 @@ export class CopyOutput implements BackupOutput {
     return this.#end("");
   }
 
-  /** Deletes the objects whose names begin with `prefix`. What is left by a failure is deleted by a later maintenance run. */
+  /**
+   * Stops the heartbeat, and deletes this copy's objects whose names begin with `prefix`. If that fails, a later
+   * maintenance run deletes them.
+   */
   async #end(prefix: string): Promise<void> {
     clearInterval(this.#timer);
     await this.#announcing;

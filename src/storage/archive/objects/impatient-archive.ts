@@ -3,14 +3,17 @@ import { within } from "../../../lib/waiting.ts";
 import { isUrl, openArchive } from "./location.ts";
 import { ArchiveFailure, type Objects } from "./objects.ts";
 
-/** A server or a mount that is silent for this long counts as unreachable. */
+/** An S3 server or a mounted volume that does not answer for this long counts as unreachable. */
 const responseTimeoutMs = 10_000;
-/** A brief failure of S3 must not let a market start unchecked. */
+/**
+ * Retry for a few seconds, so that a brief failure of S3 does not make the market start without being compared with its
+ * archive.
+ */
 const retries = { forMs: 4_000, attempts: 1 } as const;
 
 /**
- * Opens an archive with short timeouts. After one request has timed out, all others fail at once. Throws as
- * `openArchive` does.
+ * Opens an archive with short timeouts. After one request has timed out, all further requests fail at once. Throws
+ * `CommandFailure` if the location or the environment variables are invalid.
  */
 export function openArchiveWithTimeout(location: string): Objects {
   const storage = openArchive(location, process.env, retries);

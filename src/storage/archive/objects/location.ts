@@ -1,4 +1,7 @@
-/** Where an archive is: a directory, or `s3://BUCKET/PATH` with the variables that AWS's own tools read. */
+/**
+ * Parses an archive's location: a directory, or `s3://BUCKET/PATH`. S3 is configured by the environment variables that
+ * AWS's own tools read.
+ */
 import { resolve } from "node:path";
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { quoteForMessage } from "../../../lib/command-line/flags.ts";
@@ -9,8 +12,8 @@ import { type Bucket, quickRetries, type Retries } from "./s3-client.ts";
 import { S3Objects } from "./s3-objects.ts";
 
 /**
- * The retry policy for a restore or a check. It retries for long, because one failed request among thousands would
- * abort the whole run.
+ * The retry policy for restoring or checking an archive. It keeps retrying for a minute, because one failed request
+ * among thousands would abort the whole run.
  */
 export const restoreRetries: Retries = {
   forMs: 60_000,
@@ -21,8 +24,8 @@ export const restoreRetries: Retries = {
 export const isUrl = (location: string): boolean => /^[a-z][a-z0-9+]*:\/\//i.test(location);
 
 /**
- * Creates the client for an archive, without sending any request. Throws `CommandFailure` if the location or the
- * variables are invalid.
+ * Creates the client for an archive, without sending any request. Throws `CommandFailure` if the location or the `AWS_`
+ * environment variables are invalid.
  */
 export function openArchive(
   location: string,
@@ -56,7 +59,7 @@ export function bucketOf(location: string, environment: Environment): Bucket {
   return { url: bucketUrl(name, region, environment), prefix, region, credentials };
 }
 
-/** Amazon's partitions that have their own domain, by the prefix of their regions' names. */
+/** The AWS partitions that have their own domain name, each with the prefix of its region names. */
 const partitionDomains = [
   ["cn-", "amazonaws.com.cn"],
   ["eusc-", "amazonaws.eu"],

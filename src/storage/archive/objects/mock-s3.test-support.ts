@@ -1,4 +1,6 @@
-/** One bucket of S3 on a loopback port, in memory, with injected faults. It checks no signatures. */
+/**
+ * An in-memory mock of one S3 bucket, served on a loopback port. Tests can inject faults. It does not check signatures.
+ */
 import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -30,7 +32,10 @@ export class MockS3 {
   /** The objects by key. The bucket's name is ignored. */
   readonly stored = new Map<string, Uint8Array>();
   readonly requests: S3Request[] = [];
-  /** Answers 403 for a missing key, as Ceph does if a policy allows lists only below a prefix. */
+  /**
+   * If true, the mock answers 403 instead of 404 for a missing object, as Ceph does when a policy allows listing only
+   * below a prefix.
+   */
   hidesMissingKeys = false;
   /** Called before each request, to choose the fault to inject. */
   fault: (request: S3Request) => S3Fault | undefined = () => undefined;

@@ -1,4 +1,7 @@
-/** The conformance tests for `Objects`, which every kind of storage runs. */
+/**
+ * The conformance tests for the `Objects` interface. They are run against every implementation of the archive's
+ * storage.
+ */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import type { TestContext } from "node:test";
@@ -7,39 +10,48 @@ import { ArchiveFailure, keysOf, type Objects } from "./objects.ts";
 /** Runs the conformance tests on `objects`, which must be empty. `many` is the number of keys in the longest listing. */
 export async function testObjects(t: TestContext, objects: Objects, many: number): Promise<void> {
   const none = new Uint8Array(0);
-  await t.test("an empty storage lists nothing", async () => {
-    assert.deepEqual([await keysOf(objects, "a/"), await objects.folders()], [[], []]);
-    await assert.rejects(objects.get("a/missing"), { isMissing: true });
-    await objects.delete("a/missing");
-  });
+  await t.test(
+    "an empty archive storage lists no keys or folders, and reports an object as missing",
+    async () => {
+      assert.deepEqual([await keysOf(objects, "a/"), await objects.folders()], [[], []]);
+      await assert.rejects(objects.get("a/missing"), { isMissing: true });
+      await objects.delete("a/missing");
+    },
+  );
 
-  await t.test("reading an object returns the bytes that were written last", async () => {
-    for (const bytes of [randomBytes(9_000_000), none, randomBytes(3)]) {
-      await objects.put("a/b/c.gz", bytes);
-      assert.ok(Buffer.from(await objects.get("a/b/c.gz")).equals(bytes));
-    }
-    assert.deepEqual([await keysOf(objects, "a/"), await objects.folders()], [["a/b/c.gz"], ["a"]]);
-  });
+  await t.test(
+    "reading an archive object returns the bytes that were most recently written to its key",
+    async () => {
+      for (const bytes of [randomBytes(9_000_000), none, randomBytes(3)]) {
+        await objects.put("a/b/c.gz", bytes);
+        assert.ok(Buffer.from(await objects.get("a/b/c.gz")).equals(bytes));
+      }
+      assert.deepEqual([await keysOf(objects, "a/"), await objects.folders()], [["a/b/c.gz"], ["a"]]);
+    },
+  );
 
   const keys = Array.from({ length: many }, (_, i) => `${i}`.padStart(5, "0")).map(
     (digits) => `m/log/${digits.slice(0, 3)}/${digits[3]}/${digits}-x.gz`,
   );
-  await t.test("keys are listed in ascending order across folders, starting after any key", async () => {
-    for (const key of keys.toReversed()) await objects.put(key, none);
-    assert.deepEqual(await keysOf(objects, "m/log/"), keys);
-    for (const after of [
-      "m/log/000/0/00009",
-      "m/log/000/0/00009-x.gz",
-      "m/log/000/2/",
-      "m/log/9/0/9",
-      "m/",
-    ]) {
-      const later = keys.filter((key) => key > after);
-      assert.deepEqual(await keysOf(objects, "m/log/", after), later, after);
-    }
-  });
+  await t.test(
+    "object keys are listed in ascending order across folders, and a listing can start after any key",
+    async () => {
+      for (const key of keys.toReversed()) await objects.put(key, none);
+      assert.deepEqual(await keysOf(objects, "m/log/"), keys);
+      for (const after of [
+        "m/log/000/0/00009",
+        "m/log/000/0/00009-x.gz",
+        "m/log/000/2/",
+        "m/log/9/0/9",
+        "m/",
+      ]) {
+        const later = keys.filter((key) => key > after);
+        assert.deepEqual(await keysOf(objects, "m/log/", after), later, after);
+      }
+    },
+  );
 
-  await t.test("a listing skips folders that were emptied", async () => {
+  await t.test("a listing of object keys skips folders whose objects were all deleted", async () => {
     const kept = keys.slice(-3);
     for (const key of keys.slice(0, -3)) await objects.delete(key);
     assert.deepEqual(await keysOf(objects, "m/log/"), kept);

@@ -13,7 +13,7 @@ import { ArchiveFailure, keysOf } from "./objects.ts";
 
 const keys = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" };
 
-test("a directory fulfils the contract of an object storage", async (t) => {
+test("a local directory passes the conformance tests for archive storage", async (t) => {
   const root = mkdtempSync(join(tmpdir(), "bazaar-test-"));
   t.after(() => rmSync(root, { recursive: true, force: true }));
   const objects = new DirectoryObjects(root);
@@ -26,7 +26,7 @@ test("a directory fulfils the contract of an object storage", async (t) => {
   assert.equal(existsSync(root), false, "a missing volume is not replaced by a local directory");
 });
 
-test("a directory that cannot be created or written is reported with the reason", async (t) => {
+test("if the archive directory cannot be created or written, the error says why", async (t) => {
   const root = mkdtempSync(join(tmpdir(), "bazaar-test-"));
   t.after(() => rmSync(root, { recursive: true }));
   chmodSync(root, 0o555);
@@ -39,7 +39,7 @@ test("a directory that cannot be created or written is reported with the reason"
   );
 });
 
-test("a bucket's URL is derived from the location and the environment", () => {
+test("a bucket's URL is derived from the s3:// location and the AWS environment variables", () => {
   const place = (location: string, more = {}) => {
     const { url, prefix } = bucketOf(location, { ...keys, ...more });
     return `${url} ${prefix}`;
@@ -72,7 +72,7 @@ test("a bucket's URL is derived from the location and the environment", () => {
   assert.throws(() => place("s3://shop", { AWS_ENDPOINT_URL: "s3.example" }), /AWS_ENDPOINT_URL must/);
 });
 
-test("the client handles S3 responses that a small test server never sends", async (t) => {
+test("the S3 client handles throttling, empty listing pages, non-S3 replies and redirects to another region", async (t) => {
   const page = (inner: string) => [200, `<ListBucketResult>${inner}</ListBucketResult>`] as const;
   const answers = [
     [503, "<Error><Code>SlowDown</Code></Error>"] as const,

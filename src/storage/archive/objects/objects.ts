@@ -1,6 +1,7 @@
 /**
- * The storage of an archive: small objects under keys, as in S3. Keys consist of letters, digits, `-`, `.` and `/`. All
- * methods reject with `ArchiveFailure`. objects.test-support.ts tests this contract.
+ * The interface to an archive's storage: small objects stored under keys, as in S3. Keys consist of letters, digits,
+ * `-`, `.` and `/`. Every method rejects with `ArchiveFailure` if it fails. objects.test-support.ts tests this
+ * contract.
  */
 import { OperatingFailure } from "../../../lib/failure.ts";
 
@@ -13,9 +14,12 @@ export interface Objects {
   get(key: string): Promise<Uint8Array>;
   /** Deletes an object. It is no error if the object does not exist. */
   delete(key: string): Promise<void>;
-  /** The keys at any depth below `folder` that are greater than `after`, ascending. A folder ends with `/`. */
+  /**
+   * Lists the keys at any depth below `folder` that sort after the key `after`, in ascending order. `folder` must end
+   * with `/`.
+   */
   list(folder: string, after?: string): AsyncIterable<string>;
-  /** The names of the folders at the top. */
+  /** Lists the names of the top-level folders. */
   folders(): Promise<readonly string[]>;
 }
 
@@ -40,7 +44,7 @@ export class ArchiveFailure extends OperatingFailure {
   }
 }
 
-/** The objects below `folder`, with keys relative to it. */
+/** Returns a view of the objects below `folder`, with keys relative to that folder. */
 export function objectsInFolder(objects: Objects, folder: string): Omit<Objects, "folders"> {
   return {
     put: (key, bytes) => objects.put(folder + key, bytes),
@@ -52,7 +56,7 @@ export function objectsInFolder(objects: Objects, folder: string): Omit<Objects,
   };
 }
 
-/** The objects of one market. */
+/** The objects in one market's folder of the archive. */
 export type MarketObjects = ReturnType<typeof objectsInFolder>;
 
 /** Reads an object. Returns `undefined` if it does not exist. */
@@ -73,7 +77,7 @@ export async function isStored(
   return stored !== undefined && Buffer.compare(stored, bytes) === 0;
 }
 
-/** Writes an object and reads it back. If it differs, writes it once more. */
+/** Writes an object and reads it back. If the bytes differ, tries once more, and then throws `ArchiveFailure`. */
 export async function putVerified(
   objects: Pick<Objects, "put" | "get">,
   key: string,
@@ -83,7 +87,9 @@ export async function putVerified(
     await objects.put(key, bytes);
     if (await isStored(objects, key, bytes)) return;
   }
-  throw new ArchiveFailure(`the storage does not return ${key} as it was written`);
+  throw new ArchiveFailure(
+    `${key} was written twice, but was missing or different each time it was read back`,
+  );
 }
 
 export async function keysOf(

@@ -1,13 +1,16 @@
-/** A running market deletes old parts of its archive, even while a restore or a check reads them. */
+/** Handles objects that a running market prunes from its archive while a restore or a check is reading them. */
 import { ArchiveFailure } from "./objects.ts";
 
 const attempts = 5;
 
-/** An object of the inventory is gone, and a newer full copy has taken its place. */
+/**
+ * The error for an archive object that was listed earlier but has been pruned since, because a newer full copy replaces
+ * it.
+ */
 export class Pruned extends ArchiveFailure {
   constructor(key: string) {
     super(
-      `The market has deleted ${key} meanwhile, because it is older than --archive-keep.`,
+      `The running market deleted ${key} while the archive was being read, because it is older than --archive-keep.`,
       undefined,
       "missing",
     );

@@ -7,31 +7,37 @@ import { ArchiveFailure, type FailureReason } from "./objects.ts";
 export interface Bucket {
   /** The bucket's URL, which ends with `/`. */
   readonly url: string;
-  /** The prefix of all keys, which is empty or ends with `/`. It needs no escaping in a URL or in XML. */
+  /** The prefix of all object keys: either empty, or ending with `/`. It needs no escaping in a URL or in XML. */
   readonly prefix: string;
   readonly region: string;
   readonly credentials: CredentialSource;
 }
 
-/** A request fails only after both `forMs` and `attempts` are used up, because a single timeout may take all of that time. */
+/**
+ * A retry policy. The client gives up only when `forMs` has passed and it has also made `attempts` attempts, because a
+ * single timeout may use up all of `forMs`.
+ */
 export interface Retries {
   readonly forMs: number;
   readonly attempts: number;
-  /** Called once for a request that keeps failing. */
+  /** Called at most once per request, when it has been failing for two seconds and will be retried. */
   readonly onDelay?: (problem: string) => void;
 }
 
 /** The retry policy for a running market, which reports the failure and tries again by itself. */
 export const quickRetries: Retries = { forMs: 500, attempts: 1 };
 /**
- * Replaces `quickRetries` where throttling is normal. R2 allows one write a second to a key, and several replicas may write the
- * same one. S3 may answer a verification's burst of reads with `SlowDown`.
+ * The retry policy that replaces `quickRetries` when the server throttles a request, which is normal. Cloudflare R2
+ * allows one write a second to an object, and several replicas may write the same object. S3 may answer the burst of
+ * reads during verification with `SlowDown`.
  */
 const throttlingRetries: Retries = { forMs: 4_000, attempts: 1 };
 
 const pauseMs = { first: 100, most: 5_000 } as const;
 const delayNoticeMs = 2_000;
-/** The timeout of one attempt: a fixed time, plus the time to transfer its bytes at this minimum rate. */
+/**
+ * The timeout of one attempt is `ms`, plus the time to transfer the request's bytes at the minimum rate `bytesPerMs`.
+ */
 const timeout = { ms: 10_000, bytesPerMs: 100 } as const;
 
 const transientCodes = /^(RequestTimeout|IncompleteBody|BadDigest|OperationAborted)$/;
@@ -39,7 +45,10 @@ const credentialCodes =
   /^(ExpiredToken|TokenRefreshRequired|InvalidToken|InvalidAccessKeyId|SignatureDoesNotMatch)$/;
 const interruptionCodes = /ECONNRESET|EPIPE|ETIMEDOUT|EAI_AGAIN|UND_ERR_SOCKET|Timeout/;
 
-/** The texts of all elements of this name. Our own keys contain nothing that XML escapes. */
+/**
+ * Returns the text of every XML element with this name, without unescaping it. Bazaar's object keys contain no
+ * characters that XML escapes.
+ */
 export const xmlElementTexts = (xml: string, name: string): readonly string[] =>
   Array.from(xml.matchAll(new RegExp(`<${name}>([^<]*)</${name}>`, "g")), ([, text = ""]) => text);
 
@@ -48,7 +57,8 @@ export const unescapeXml = (text: string): string =>
   text.replace(/&(\w+);/g, (all, name) => entities[name] ?? all);
 
 function reasonOf({ status, url }: Response, code: string): FailureReason {
-  // Only list requests have a query string. For them, a 404 concerns the bucket or comes from a proxy.
+  // A 404 means that the object is missing, except for a list request (the only kind with a query string). There, the
+  // 404 concerns the bucket or comes from a proxy.
   if (status === 404 && code !== "NoSuchBucket" && !url.includes("?")) return "missing";
   return status === 401 || status === 403 || credentialCodes.test(code) ? "forbidden" : "unavailable";
 }
@@ -118,7 +128,8 @@ export class S3Client {
         error instanceof ArchiveFailure
           ? error
           : new ArchiveFailure(`${url} does not answer: ${message || code}`, error);
-      // A wrong address, certificate or profile is reported without a long wait.
+      // If the server has never answered, the address, certificate or profile is probably wrong. Report that without
+      // retrying for long.
       const isTransient = this.#hasAnswered || interruptionCodes.test(`${code} ${name}`);
       return { failure, retries: isTransient ? this.#retries : quickRetries };
     }

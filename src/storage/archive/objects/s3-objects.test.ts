@@ -15,16 +15,16 @@ async function start(t: TestContext, retries?: Retries) {
   return { s3, objects: openArchive("s3://shop/x", s3.environment, retries) };
 }
 
-/** Makes each request take this long on the client's clock, and then fail with this fault. */
+/** Makes each request appear to take `eachMs` on the client's clock, and injects the fault that `fault` chooses. */
 function failSlowly(t: TestContext, s3: MockS3, eachMs: number, fault: MockS3["fault"]): void {
   t.mock.method(performance, "now", () => s3.requests.length * eachMs);
   s3.fault = fault;
 }
 
-test("an S3 bucket fulfils the contract of an object storage", async (t) =>
+test("an S3 bucket passes the conformance tests for archive storage", async (t) =>
   testObjects(t, (await start(t)).objects, 35));
 
-test("every kind of request is retried after a transient fault, also in the reply's body", async (t) => {
+test("S3 writes, reads, listings and deletions are retried after a transient fault, including a reset in the middle of the reply", async (t) => {
   const faults: readonly S3Fault[] = [
     { kind: "reset" },
     { kind: "reset-in-reply" },
@@ -48,7 +48,7 @@ for (const [eachMs, attempts] of [
   [15_000, 4],
   [90_000, 3],
 ] as const) {
-  test(`a restore makes ${attempts} attempts of ${eachMs} ms, and says once why it waits`, async (t) => {
+  test(`a restore gives up after ${attempts} failed S3 attempts of ${eachMs} ms each, and warns once that it is retrying`, async (t) => {
     const notices: string[] = [];
     const { s3, objects } = await start(t, {
       ...restoreRetries,
@@ -60,14 +60,14 @@ for (const [eachMs, attempts] of [
   });
 }
 
-test("a running market's request to a failing S3 gives up within a second", async (t) => {
+test("a running market stops retrying a failing S3 request within a second", async (t) => {
   const { s3, objects } = await start(t);
   failSlowly(t, s3, 400, () => refused(503));
   await assert.rejects(objects.put("a", bytes), /503/);
   assert.equal(s3.requests.length, 2);
 });
 
-test("a write succeeds despite R2's limit of one write a second, when two other replicas write first", async (t) => {
+test("a write is retried until it succeeds when Cloudflare R2 throttles it for two seconds with 429", async (t) => {
   const { s3, objects } = await start(t);
   failSlowly(t, s3, 1_000, () => (performance.now() <= 2_000 ? refused(429) : undefined));
   await objects.put("market.json", bytes);
@@ -81,7 +81,7 @@ test("a running market's read succeeds after two seconds of SlowDown responses",
   assert.deepEqual(await objects.get("a"), bytes);
 });
 
-test("after a 403, an object counts as missing only if a listing does not show it", async (t) => {
+test("after S3 answers a read with 403, the object counts as missing only if a successful listing does not contain it", async (t) => {
   const { s3, objects } = await start(t, { forMs: 0, attempts: 1 });
   const denied = refused(403, "AccessDenied");
   s3.stored.set("x/ab", bytes);
@@ -97,7 +97,7 @@ test("after a 403, an object counts as missing only if a listing does not show i
   }
 });
 
-test("an object that appears between a 403 and the following listing is read successfully", async (t) => {
+test("an object is read successfully if it is created between a 403 for the missing object and the listing that follows", async (t) => {
   const { s3, objects } = await start(t);
   s3.hidesMissingKeys = true;
   s3.fault = ({ method }) => void (method === "LIST" && s3.stored.set("x/a", bytes));
@@ -117,7 +117,7 @@ test("a restore does not keep retrying after a permanent error", async (t) => {
   }
 });
 
-test("deleting a missing object succeeds despite Google's 404, unless the bucket is missing", async (t) => {
+test("deleting a missing object succeeds although Google Cloud Storage answers 404, but a missing bucket is an error", async (t) => {
   const { s3, objects } = await start(t);
   s3.fault = () => refused(404, "NoSuchKey");
   await objects.delete("a");

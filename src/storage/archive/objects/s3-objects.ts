@@ -1,9 +1,12 @@
-/** An archive in a bucket of S3, or of a server with its API: PutObject, GetObject, DeleteObject and ListObjectsV2. */
+/**
+ * An archive in a bucket of S3 or of an S3-compatible server. It uses only PutObject, GetObject, DeleteObject and
+ * ListObjectsV2.
+ */
 import { hash } from "node:crypto";
 import { ArchiveFailure, type Objects } from "./objects.ts";
 import { type Bucket, type Retries, S3Client, unescapeXml, xmlElementTexts } from "./s3-client.ts";
 
-/** The size that the timeout of a download allows for. */
+/** The object size that is assumed when computing the timeout of a download. */
 const downloadBytes = 8 * 1024 * 1024;
 
 export class S3Objects implements Objects {
@@ -22,8 +25,9 @@ export class S3Objects implements Objects {
   }
 
   /**
-   * A server answers 403 for a missing key unless the caller may list the bucket, and Ceph does so even if the caller may
-   * list the key's prefix. A list then tells a missing object from a forbidden one.
+   * Downloads an object. After a 403, it lists the key to tell a missing object from a forbidden one. That is needed
+   * because S3 answers 403 for a missing key unless the caller may list the bucket, and Ceph does so even if the caller
+   * may list the key's prefix.
    */
   async get(key: string): Promise<Uint8Array> {
     const path = this.#bucket.prefix + key;
@@ -60,11 +64,12 @@ export class S3Objects implements Objects {
     const names: string[] = [];
     for await (const page of this.#pages({ prefix, delimiter: "/" }))
       names.push(...xmlElementTexts(page, "Prefix").map((each) => each.slice(prefix.length, -1)));
-    // A page also repeats the prefix that was asked for.
+    // Each page also has a `Prefix` element that echoes the request's prefix. It yields an empty name, which is dropped
+    // here.
     return names.filter((name) => name !== "");
   }
 
-  /** A page may be empty although more follow. */
+  /** Yields the XML of each page of a ListObjectsV2 listing. A page may be empty although more pages follow. */
   async *#pages(query: Readonly<Record<string, string>>): AsyncGenerator<string> {
     for (let token: string | undefined; ; ) {
       const more = token === undefined ? {} : { "continuation-token": unescapeXml(token) };

@@ -1,13 +1,15 @@
 /**
- * A segment of the archive: consecutive committed entries of the log, in one object.
+ * A segment of the archive: consecutive committed entries of the log, in one object. Its object key looks like this:
  *
  *     log/0000000012/345/0000000012345678-12345600-1798333200000-5d41402abc4b2a76.gz
  *
- * The key has the index of the last entry, that of the first, the leader's time and the last entry's fingerprint. So
- * keys sort by their last entry, and a list tells what is missing. The folders repeat the first digits.
+ * The file name consists of the last entry's index, the first entry's index, the leader's time and the last entry's
+ * fingerprint. So keys sort by their last entry, and a listing shows which entries are missing. The folder names repeat
+ * the first digits of the last index.
  *
- * The bytes are gzip, whose CRC detects damage: format (u8), first index, the number of entries, each entry's term and
- * payload, and the state hash after the last entry as text, which is empty if the writer no longer knew it.
+ * The content is compressed with gzip, whose CRC detects damage. It consists of the format (u8), the first index, the
+ * number of entries, each entry's term and payload, and the state hash after the last entry. That hash is text, and is
+ * empty if the writer no longer knew it.
  */
 import { hash } from "node:crypto";
 import { promisify } from "node:util";
@@ -19,7 +21,7 @@ import type { LogEntry } from "../../../replication/log/port.ts";
 import type { MarketObjects } from "./objects.ts";
 
 const segmentFormat = 1;
-/** The maximum size of a segment, far above what a shipper ever writes. */
+/** The maximum uncompressed size of a segment, far above what a log shipper ever writes. */
 const segmentBytesMax = 256 * 1024 * 1024;
 
 export const segmentsFolder = "log/";
@@ -28,7 +30,7 @@ export interface Segment {
   readonly key: string;
   readonly first: number;
   readonly last: number;
-  /** The timestamp of the last entry that has a timestamp, in Unix milliseconds. */
+  /** The leader's time in the segment's last entry, in Unix milliseconds. Entries without a timestamp are skipped. */
   readonly atMs: number;
   readonly fingerprint: string;
 }
@@ -40,13 +42,13 @@ export interface SegmentContents {
 }
 
 /**
- * A hash of an entry. It differs between two diverged histories of a market, because the payload includes the leader's
- * time.
+ * A hash of a log entry's term and payload. If a market's history has diverged, the two entries at the same index have
+ * different hashes, because the payload includes the leader's time.
  */
 export const fingerprintOf = (entry: LogEntry): string =>
   hash("sha256", Buffer.concat([Buffer.from(`${entry.term} `), entry.payload])).slice(0, 16);
 
-/** Returns a key that sorts before the keys of all segments that end at `last` or later, and after all others. */
+/** Returns an object key that sorts just before the keys of all segments whose last log index is `last` or higher. */
 export function keyBefore(last: number): string {
   const digits = `${last}`.padStart(16, "0");
   return `${segmentsFolder}${digits.slice(0, 10)}/${digits.slice(10, 13)}/${digits}`;
@@ -65,7 +67,7 @@ export function parseSegmentKey(key: string): Segment | undefined {
   return { key, first: Number(first), last: Number(last), atMs: Number(atMs), fingerprint };
 }
 
-/** The segments that end at `from` or later, ascending by their ends. */
+/** Yields the segments whose last log index is `from` or higher, in ascending order of that index. */
 export async function* segmentsFrom(
   objects: Pick<MarketObjects, "list">,
   from: number,
@@ -77,8 +79,8 @@ export async function* segmentsFrom(
 }
 
 /**
- * Lists the segments as an array. With `isMerged`, consecutive segments are merged into one element with the key of the
- * last, because a busy market writes 86,400 a day.
+ * Lists the archived segments as an array. With `isMerged`, each run of consecutive segments becomes one element, which
+ * has the object key of the run's last segment. That keeps the array small: a busy market writes 86,400 segments a day.
  */
 export async function listSegments(
   objects: Pick<MarketObjects, "list">,

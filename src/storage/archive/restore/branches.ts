@@ -1,6 +1,6 @@
 /**
- * Records which changes of related markets earlier restores have already handled, so that no later restore carries them
- * over again.
+ * Records which changes from related markets earlier restores have already handled, so that no later restore applies
+ * them again.
  */
 import type { Branches, Restoration } from "../../../protocol/restoration.ts";
 
@@ -10,8 +10,8 @@ export function maxPerKey(all: readonly Readonly<Record<string, number>>[]): Rec
 }
 
 /**
- * The branches of history that a market covers: its own up to this position, and those that its restores have carried
- * over or undone.
+ * The ranges of positions whose changes a market already accounts for: its own history up to `position`, and the
+ * changes of other markets that its restores have carried over or undone.
  */
 export function branchesOf(restorations: readonly Restoration[], position: number): Branches {
   const starts = [0, ...restorations.map(({ resumedAfter }) => resumedAfter)];

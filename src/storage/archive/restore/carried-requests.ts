@@ -1,4 +1,7 @@
-/** Finds the idempotency keys of carried changes and shipped orders, so that a client's retry does not ship or refund a second time. */
+/**
+ * Finds the idempotency keys of the changes that a restore carries over, and of dropped orders that were shipped. With
+ * these keys, a client's retry after the restore does not ship or refund a second time.
+ */
 
 import { equalHash, type Hash128 } from "../../../lib/hash128.ts";
 import type { Position } from "../../../lib/units.ts";
@@ -10,7 +13,7 @@ import { readRange } from "../../store/row-ranges.ts";
 
 const rangeBytes = 1024 * 1024;
 
-/** The hashes by which the market recognises a repeated request. */
+/** The hashes of a request's idempotency key and body, by which the market recognises a repetition of that request. */
 export interface KeyedRequest {
   readonly key: Hash128;
   readonly body: Hash128;
@@ -18,8 +21,8 @@ export interface KeyedRequest {
 }
 
 /**
- * Finds the requests that were decided at these ascending positions. Requests without an idempotency key from the
- * client are left out.
+ * Finds the client requests whose commands are at these positions, which must be ascending. Requests for which the
+ * client sent no idempotency key are left out.
  */
 export async function keyedRequestsAt(
   store: Store,
@@ -46,8 +49,9 @@ export async function keyedRequestsAt(
 }
 
 /**
- * Finds the requests that placed these orders. An order of a batch that began after `shared` gets the batch's key,
- * because its derived key counts only while the market has the batch's first answer (market/core/idempotency-keys.ts).
+ * Finds the requests that placed the orders at these positions. If an order belongs to a batch that began after
+ * position `shared`, the result has the batch's idempotency key. The order's own key is derived from the batch's, and
+ * is valid only while the market stores the reply to the batch's first order (market/core/idempotency-keys.ts).
  */
 export async function keyedOrdersAt(
   store: Store,
@@ -55,7 +59,8 @@ export async function keyedOrdersAt(
   shared: Position,
 ): Promise<ReadonlyMap<Position, KeyedRequest>> {
   const requests = new Map(await keyedRequestsAt(store, positions));
-  // The size of a batch is not stored, so every index within a batch is tried. Formatting each key would be too slow.
+  // The size of a batch is not stored, so the loop below derives the idempotency key for every possible index in the
+  // batch. It looks keys up by their first word, because formatting each as a string would be too slow.
   const byFirstWord = Map.groupBy(requests, ([, { key }]) => key[0]);
   const last = [...requests.keys()].at(-1);
   if (last === undefined) return requests;

@@ -21,7 +21,10 @@ const orderChange = fc.oneof(
 const commands = (maxLength: number) =>
   fc.array(fc.oneof(someCommand, orderChange), { maxLength, size: "max" });
 
-/** Runs the commands after three orders that must be shipped. Each request gets a key of its own. */
+/**
+ * Creates a market with three orders that require shipping, and then applies the `drawn` commands. Each request gets
+ * its own idempotency key.
+ */
 async function marketAfter(drawn: readonly Command[]): Promise<ReplayedMarket> {
   const id = underKey(0);
   const purchase = order(id, "buy", named("Rope", 4), named("Lamp", 2));
@@ -40,19 +43,20 @@ async function marketAfter(drawn: readonly Command[]): Promise<ReplayedMarket> {
   return replayed;
 }
 
-/** What has happened to the first three orders, without positions and edits of metadata. */
+/** The states and events of the first three orders, without positions and without edits of metadata. */
 async function histories({ store }: ReplayedMarket): Promise<unknown> {
   const states = await store.ordersNumbered([0, 1, 2].map(orderNumber));
   const shown = states.map((state) => ({ ...state, events: state?.events?.filter(isCarried) ?? [] }));
   return JSON.parse(JSON.stringify(shown, (key, value) => (key === "position" ? undefined : value)));
 }
 
-test("after any point-in-time restore, surviving orders are as they were in the newest state", async () => {
+test("after a point-in-time restore with carry-over, the remaining orders have the same shipments, refunds and returns as in the newest state", async () => {
   const seen = new Set<string>();
   const property = fc.asyncProperty(commands(10), commands(40), async (before, after) => {
     const [moment, newest] = [await marketAfter(before), await marketAfter([...before, ...after])];
     const changes = await laterChanges(moment, newest, moment.market.position);
-    // An unfinished import forbids new locations. A restore ends it first.
+    // Skip cases that add a location during an unfinished import. The market forbids that, and a real restore ends the
+    // import first.
     fc.pre(!isImporting(moment.market) || changes.every(({ location }) => location === undefined));
     const { uncarried } = summarize(await carryOverChanges(moment, changes, new Set()));
     assert.deepEqual(

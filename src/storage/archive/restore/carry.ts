@@ -1,6 +1,6 @@
 /**
- * Carries over the shipments, refunds, returns and cancellations that happened after the restore point: applies each to
- * the restored market exactly once.
+ * Applies to the restored market, exactly once each, the shipments, refunds, returns and cancellations that happened
+ * after the restore point. This is called carrying them over.
  */
 
 import { type ChangeGroup, carrierOf, orderNumberOf, unlessErased } from "../../../app/carried-changes.ts";
@@ -15,12 +15,18 @@ type Outcome = "carried" | UncarriedChange["reason"];
 export type Outcomes = Map<LaterChange, Outcome>;
 
 export interface CarryOverSummary {
-  /** How many changes were carried over completely, other than those that the operator wanted to undo. */
+  /**
+   * The number of changes in each group that were carried over completely. Changes that the operator chose to undo are
+   * not counted.
+   */
   readonly counts: ReadonlyMap<ChangeGroup, number>;
   readonly uncarried: readonly UncarriedChange[];
 }
 
-/** Carries the changes over. `undo` names the groups of changes and the order numbers to leave out. */
+/**
+ * Applies changes from after the restore point to the restored market. `undo` names the groups of changes and the order
+ * numbers to leave out.
+ */
 export async function carryOverChanges(
   restored: ReplayedMarket,
   changes: readonly LaterChange[],
@@ -48,8 +54,8 @@ export function summarize(outcomes: Outcomes): CarryOverSummary {
 }
 
 /**
- * Removes duplicates among the changes, identified by their origin. The original is preferred to a copy, which may be
- * partial.
+ * Sorts the changes into the sequence in which to apply them, and removes duplicates: changes with the same original
+ * position. The original is kept rather than a copy made by a restore, which may be partial.
  */
 function orderForCarryOver(changes: readonly LaterChange[]): readonly LaterChange[] {
   const distinct = changes
@@ -60,15 +66,17 @@ function orderForCarryOver(changes: readonly LaterChange[]): readonly LaterChang
       change.kind === "order-fulfilled" ? [[change.order, origin]] : [],
     ),
   );
-  // Apply a cancellation after the shipments of other markets. Otherwise it would put shipped units back on sale.
+  // Apply an order's cancellation after any shipments that other markets recorded for that order. Otherwise the
+  // cancellation would put shipped units back on sale.
   const waits = ({ change, origin }: LaterChange): boolean =>
     change.kind === "order-cancelled" && origin < (lastShipped.get(change.order.number) ?? 0);
   return [...distinct.filter((each) => !waits(each)), ...distinct.filter(waits)];
 }
 
 /**
- * Whether the order has a refund, return or parcel that was unknown to the market that recorded this change. Somebody
- * may have recorded one event in both markets. Both still count, because each market's feed has asked the shop to act.
+ * Whether this refund, return or parcel may duplicate one that the order already has. That is so if the market that
+ * recorded the change did not know of the other one: somebody may have entered one event in both markets. Both are
+ * still applied, because each market's change feed has told the shop to act.
  */
 function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: OrderState): boolean {
   if (kind !== "order-refunded" && kind !== "units-returned" && kind !== "order-fulfilled") return false;
@@ -81,7 +89,7 @@ function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: O
 export async function applyCarriedChange(restored: ReplayedMarket, later: LaterChange): Promise<Outcome> {
   const { market, store } = restored;
   const { change, location, request } = later;
-  // The original time keeps each refund in the report of its day.
+  // Reuse the change's original time, so that reports show a refund on the day on which it happened.
   const { at, changes } = later.row;
   if (location !== undefined && findLocation(market, location.name) === undefined)
     await runAsRestorer(
@@ -97,11 +105,12 @@ export async function applyCarriedChange(restored: ReplayedMarket, later: LaterC
   const note = unlessErased(changes.find((each) => each.kind === "acted")?.note, state)?.reference;
   const by = { carriedFrom: later.origin, ...(note !== undefined && { note }) };
   if (command === undefined) return isExact ? "carried" : "conflict";
-  // If two markets have accepted the same key, both changes have happened, and the first keeps the key.
+  // If two markets have each accepted a request with this idempotency key, both changes are applied, and the key stays
+  // with the first.
   const hasFreeKey = request !== undefined && (await store.answers([request.key]))[0] === undefined;
   const id = hasFreeKey ? ({ kind: "client", key: request.key, earlier: [] } as const) : undefined;
-  // If a change was carried over only in part, its reply would not match the original request. A retry is then refused
-  // as a reused key.
+  // If a change is carried over only in part, its reply would not match the original request. So omit the request's
+  // body hash: a retry is then refused for reusing the idempotency key.
   const isWhole = isExact && !(change.kind === "units-returned" && change.exchangedFor !== undefined);
   const body = isWhole ? request?.body : undefined;
   const isAccepted = await runAsRestorer(restored, { ...command, ...(id && { id }), by }, { at, body });

@@ -6,8 +6,8 @@ import { Pruned } from "../objects/pruned.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
 /**
- * Describes each damaged object in one sentence, keyed by its key or by its copy's folder. Objects that are pruned
- * meanwhile are skipped. Throws `ArchiveFailure` if the storage fails.
+ * Returns a one-sentence description of each damaged object, in a map by the segment's object key or the full copy's
+ * folder. Objects that are pruned meanwhile are skipped. Throws `ArchiveFailure` if the storage fails.
  */
 export async function findArchiveDamage({
   objects,

@@ -1,6 +1,6 @@
 /**
- * Finds shipped parcels that no order of the restored market accounts for. A restore can drop an order, but its goods
- * have already left.
+ * Finds shipped parcels that belong to no order of the restored market. A restore drops the orders placed after the
+ * restore point, but their goods may already have been shipped.
  */
 
 import { itemsToImport } from "../../../app/reserved-stock.ts";
@@ -22,14 +22,16 @@ export interface ShippedUnits {
   readonly id: ItemId;
   readonly quantity: number;
   /**
-   * The location from which the units were shipped, followed by locations from which dropped transfers may have moved
-   * them there.
+   * The location from which the units were shipped. It is followed by other locations that the units may have come
+   * from, through stock transfers that the restore drops.
    */
   readonly locations: readonly string[];
 }
 
 export interface DroppedParcel {
-  /** The position at which the shipment first happened (see later-changes.ts). */
+  /**
+   * The position at which the shipment was originally recorded, before any restore copied it (see later-changes.ts).
+   */
   readonly origin: Position;
   readonly order: OrderNumber;
   readonly atMs: number;
@@ -39,13 +41,13 @@ export interface DroppedParcel {
   readonly request?: KeyedRequest | undefined;
   /** Whether the parcel's fulfillment was cancelled, so that it never left. */
   readonly isCancelled?: boolean;
-  /** The units that have not come back. */
+  /** The parcel's units that were not returned to stock. */
   readonly parts: readonly ShippedUnits[];
 }
 
 export interface DroppedShipping {
   readonly parcels: readonly DroppedParcel[];
-  /** The ids of the holds that gave units back, which a parcel may then have taken. */
+  /** The ids of the holds whose units went back into stock, from where they may have gone into a shipped parcel. */
   readonly abandonedHolds: readonly string[];
 }
 
@@ -69,7 +71,10 @@ class HoldOutcomes {
   }
 }
 
-/** Finds the parcels of dropped orders. `shared` is the position up to which `source` and `moment` have the same history. */
+/**
+ * Finds the shipped parcels of orders that the restore drops. `moment` is the market at the restore point, and `source`
+ * is a later state. Both have the same history up to position `shared`.
+ */
 export async function droppedShipping(
   moment: ReplayedMarket,
   source: ReplayedMarket,
@@ -79,7 +84,8 @@ export async function droppedShipping(
   const holds = new HoldOutcomes();
   const itemCount = moment.market.items.length;
   const imported = itemsToImport(moment.market);
-  // In the restored market, a higher item id either does not exist or belongs to a different item.
+  // The highest item id that means the same item in both markets. In the restored market, a higher id either does not
+  // exist or belongs to a different item.
   let lastSharedItem = itemCount + imported.length;
   for await (const row of changesAfter(source, shared)) {
     for (const change of row.changes) {
@@ -115,7 +121,10 @@ export async function droppedShipping(
   return { parcels, abandonedHolds: [...holds.abandoned] };
 }
 
-/** The locations from which `source` has removed units of the item, other than by selling them. */
+/**
+ * The locations from which units of the item were removed, other than by sale, between the restore point (`moment`) and
+ * the later state (`source`).
+ */
 function drainedLocations(moment: ReplayedMarket, source: ReplayedMarket, id: ItemId): readonly string[] {
   const item = moment.market.items[id - 1];
   return (item === undefined ? [] : stocksOf(item))
@@ -127,7 +136,7 @@ function unreturnedUnits(
   parcel: Pick<RecordedEvent<"order-fulfilled">, "id" | "location">,
   state: OrderState,
 ): readonly ShippedUnits[] {
-  // A shipped unit stays gone unless its return has restocked it.
+  // A shipped unit counts as gone, unless it was returned and restocked.
   const returns = (state.returns ?? []).map((row) => ({
     ...row,
     lines: row.lines.filter(({ fulfilled }) => row.restocked || !fulfilled),
@@ -143,8 +152,8 @@ function unreturnedUnits(
 }
 
 /**
- * The units of a carried-over parcel that exceed what its order has left, because another market has also shipped or
- * cancelled them.
+ * Returns the units of a carried-over parcel that could not be recorded on its order, because another market has
+ * already shipped or cancelled those units of the order.
  */
 export async function excessParcelOf(
   restored: ReplayedMarket,
@@ -155,7 +164,7 @@ export async function excessParcelOf(
   const { order, texts } = change;
   const state = present((await restored.store.ordersNumbered([order]))[0], "a surviving order");
   const origins = await originsOfOrder(restored, order);
-  // Fulfillments with the same tracking text are records of one parcel.
+  // Fulfillments with the same tracking text are taken to describe the same physical parcel.
   const records = eventsOfKind(state, "order-fulfilled").filter(
     (each) =>
       origins.get(each.position) === origin ||

@@ -15,7 +15,7 @@ const market = (id: string, firstMs: number, lastMs: number, others: object = {}
   ...{ orders: 1, isExact: true, restorations: [], ...others },
 });
 
-test("a market is chosen for a restore only if it has taken over from all others", () => {
+test("of several archived markets, one is picked for a restore only if it has clearly replaced all the others", () => {
   for (const [why, other, expected] of [
     ["a replacement", market("b", 21, 30, { restorations }), "b"],
     ["a trial that outlived the original", market("b", 15, 30, { restorations }), undefined],
@@ -27,7 +27,7 @@ test("a market is chosen for a restore only if it has taken over from all others
     assert.equal(successorOf([market("a", 10, 20), other])?.id, expected, why);
 });
 
-test("the order count of a large market is read from the end of its full copy", async () => {
+test("the summary of a large archived market takes its order count from the last chunk of the full copy", async () => {
   const objects = new MemoryObjects();
   const [output, encoder] = [new CopyOutput(objects), new ChunkEncoder()];
   const contents = {

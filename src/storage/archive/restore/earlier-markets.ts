@@ -1,4 +1,4 @@
-/** Finds the markets in an archive whose units a new market of the same name would sell again. */
+/** Finds earlier markets in an archive that have sold units, which a new market with the same name would sell again. */
 
 import { ArchiveFailure } from "../objects/objects.ts";
 import { readCurrentMetadata } from "./find-market.ts";
@@ -26,8 +26,9 @@ export async function summaryIfNamed(folder: MarketFolder, name: string): Promis
 }
 
 /**
- * The market that has taken over from all others: it was restored, and began after they had ended. `undefined` if a
- * person must choose, as between a market and a trial restore that ran beside it.
+ * Returns the market that has replaced all the others: it came from a restore, and began after all others had ended.
+ * Returns `undefined` if the operator must choose, for example between a market and a trial restore that ran at the
+ * same time.
  */
 export function successorOf(markets: readonly MarketSummary[]): MarketSummary | undefined {
   const candidates = markets.some(mayHaveSold)

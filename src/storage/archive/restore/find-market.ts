@@ -1,4 +1,7 @@
-/** Finds the market in an archive. Each cluster id has its own folder, so a restored market never writes over the original. */
+/**
+ * Finds the market to restore in an archive. Each cluster id has its own folder, so a restored market never overwrites
+ * the original's folder.
+ */
 
 import { CommandFailure, exitCodes, usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { takeInventory } from "../maintenance/inventory.ts";
@@ -27,14 +30,14 @@ export async function findMarket(location: string): Promise<ArchivedMarket> {
   for (const folder of folders)
     markets.push(await summarize(folder, (await readCurrentMetadata(folder.objects))?.market));
   throw usageFailure(
-    `${location} has ${markets.length} markets, because each restored market is a new one:\n${marketLines(markets)}`,
-    "Name one of these instead of the archive. The most recently written is listed first.",
+    `${location} has ${markets.length} markets, because every restore creates a new market:\n${marketLines(markets)}`,
+    "Give one of these folders instead of the whole archive. The most recently written is listed first.",
   );
 }
 
 /**
- * Reads the market's current metadata. Returns `undefined` if that is missing or damaged; the full copy's metadata then
- * applies. Throws if the storage fails.
+ * Reads the market's current metadata (market.json) from its archive folder. Returns `undefined` if that object is
+ * missing or damaged; the caller then uses the metadata in the full copy. Throws if the storage fails.
  */
 export async function readCurrentMetadata(objects: MarketObjects): Promise<CurrentMetadata | undefined> {
   try {

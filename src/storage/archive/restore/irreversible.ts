@@ -4,7 +4,10 @@ import { carriedKinds } from "../../../app/carried-changes.ts";
 import { type JournalChange, schema } from "../../../app/schema.ts";
 import type { AnyChange, ChangeRow } from "../../../market/changes/change.ts";
 
-/** The actor of the commands that a restore adds. The id 0 stands for the operator's own token. */
+/**
+ * The actor that is recorded for the commands that a restore adds. The API key id 0 stands for the operator's own
+ * token.
+ */
 export const restoreActor = { key: { id: 0, name: "restore" } };
 
 const irreversibleKinds = new Set<string>([
@@ -16,7 +19,10 @@ const irreversibleKinds = new Set<string>([
 /** Whether a change has effects outside the market. A hold does, because its payment may be in progress. */
 export const isIrreversible = ({ kind }: AnyChange): boolean => irreversibleKinds.has(kind);
 
-/** Whether a restore has added this row. It then only repeats what a related market has done. */
+/**
+ * Whether this row of the change feed was added by a restore. Such a row only repeats a change that a related market
+ * made.
+ */
 export const isFromRestore = ({ changes }: ChangeRow<JournalChange>): boolean =>
   changes.some(
     (change) =>

@@ -1,6 +1,6 @@
 /**
- * Reads what a restore must keep from the histories that it drops: the source market's history after the restore point,
- * and those of related markets.
+ * Reads what a restore must keep from the history that it otherwise drops: the source market's history after the
+ * restore point, and the histories of related markets.
  */
 import { isoTime } from "../../../lib/iso-time.ts";
 import { position } from "../../../lib/units.ts";
@@ -22,23 +22,37 @@ import { type UsedNumbers, usedNumbers } from "./used-numbers.ts";
 
 export interface HistoryReadOptions extends ScratchOptions {
   warn(message: string): void;
-  /** The groups of changes, the order numbers and the ids of relatives whose changes are not carried over. */
+  /**
+   * What the operator chose not to carry over (`--undo`): groups of changes, order numbers, and ids of related markets.
+   */
   readonly undo?: ReadonlySet<string>;
   readonly dropped?: DroppedHistorySink;
-  /** Called during a point-in-time restore, while `scratch` holds the closed database of the newest state. */
+  /**
+   * Called during a point-in-time restore, while the directory `scratch` still holds the closed database of the
+   * archive's newest state. `moment` is the market at the restore point.
+   */
   onNewest?(moment: ReplayedMarket): void;
 }
 
 export interface KeptHistory extends DroppedShipping {
   readonly used: UsedNumbers;
-  /** The commands that protect the market and its customers. */
+  /**
+   * The commands to apply to the restored market because they protect it or its customers, such as erasures of customer
+   * data.
+   */
   readonly commands: readonly AnyCommand[];
   readonly changes: readonly LaterChange[];
-  /** The origins of changes that the operator has chosen to drop. Copies of them in other markets are dropped too. */
+  /**
+   * The original positions of the changes that the operator has chosen to drop. Copies of those changes in other
+   * markets are dropped too.
+   */
   readonly dismissed?: readonly number[];
-  /** How far the history was read. */
+  /** The ranges of positions that were read from this history. */
   readonly branches: Branches;
-  /** The requests found after a damaged part of the archive. Present only if the history could not be read to its end. */
+  /**
+   * The client requests found after a damaged part of the archive, whose outcomes are unknown. Present only if the
+   * history could not be replayed to its end.
+   */
   readonly beyondDamage?: readonly UncarriedChange[];
 }
 
@@ -62,8 +76,8 @@ async function readHistory(
 }
 
 /**
- * Reads what to keep from a related market. Returns `undefined` if that market cannot be read, which must not prevent
- * the restore.
+ * Reads what the restore must keep from a related market: one that descends from the same original. If that market
+ * cannot be read, this warns and returns `undefined`, so that the restore can continue.
  */
 export function readRelatedMarketHistory(
   reading: HistoryReadOptions,
@@ -83,10 +97,10 @@ export function readRelatedMarketHistory(
     const readable = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged,`;
     const carried =
       own.length > dismissed.length
-        ? ` Its shipments count too, and what it refunded or cancelled of this market's orders. If it was only a trial, restore again with --undo ${id}.`
+        ? ` Its shipments are applied too, and so are its refunds and cancellations of this market's orders. If it was only a trial, restore again with --undo ${id}.`
         : "";
     reading.warn(
-      `${location} descends from the same market. Its numbers are skipped and its refused payments${readable} are kept, but its orders and erasures are neither restored nor listed.${carried}`,
+      `${location} descends from the same market. The restored market skips its order numbers and item ids, and its refused payments${readable} are kept, but its orders and erasures are neither restored nor listed.${carried}`,
     );
     return { ...read, dismissed, commands: await finalCommands(moment, end, shared) };
   }).catch((error: Error) => {
@@ -106,20 +120,20 @@ export function readHistoryAfterRestorePoint(
   const keep = async (end: NewestState): Promise<KeptHistory> => {
     if (end.problem !== undefined) {
       warn(
-        `The archive cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Later orders are not listed, and their units are on sale again. Later shipments, refunds and changes of access and keys are lost. Check all of these.`,
+        `The archive cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Later orders are not listed, and their units are on sale again. Later shipments, refunds and changes to access settings and API keys are lost. Check all of these.`,
       );
     }
-    // This comes first, because `protectingCommands` appends erasures to `end`.
+    // Read the history before calling `protectingCommands`, because that modifies `end` by applying erasures to it.
     const read = await readHistory(source, moment, end);
     const { commands, isComplete } = await protectingCommands(source, moment, end, dropped);
     if (!isComplete)
       warn(
-        "The archive has a gap after that moment. Erase again the customers who were erased during the gap.",
+        "The archive has a gap after the restore point, so erasures of customers during that gap are lost. Erase those customers again.",
       );
     const revealed = revealedItems(moment.market, end.market);
     if (revealed.length > 0)
       warn(
-        `Items that were hidden after that moment are visible again: ${revealed.length}, such as ${JSON.stringify(revealed[0])}. Hide them again before the public can reach the market.`,
+        `Items that were hidden after the restore point are visible again: ${revealed.length}, such as ${JSON.stringify(revealed[0])}. Hide them again before the public can reach the market.`,
       );
     return { ...read, commands };
   };

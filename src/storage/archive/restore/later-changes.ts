@@ -1,8 +1,10 @@
 /**
- * Finds the changes that a restore must carry over: those that an archived market has made to orders which survive.
+ * Finds the changes that a restore must carry over: those that an archived market made, after the restore point, to
+ * orders that the restored market keeps.
  *
- * A change is identified by its *origin*, the position at which it first happened. Each restore begins a branch of the
- * history with positions of its own, so origins are unique among related markets, and a cause precedes its effect.
+ * A change is identified by its *origin*: the position at which it first happened. Each restore continues at a range of
+ * positions that no related market uses. So origins are unique among related markets, and a cause has a lower origin
+ * than its effect.
  */
 
 import {
@@ -28,9 +30,9 @@ export interface LaterChange {
   readonly origin: Position;
   readonly row: ChangeRow<JournalChange>;
   readonly change: CarriedChange;
-  /** The changed order, in the newest state of the market that has this row. */
+  /** The state of the changed order, at the end of the history in which this change was found. */
   readonly source: OrderState;
-  /** The origin of the earlier change that this change refers to. */
+  /** The original position of the earlier change that this change refers to, if there is one. */
   readonly target: Position | undefined;
   readonly location: Location | undefined;
   readonly request?: KeyedRequest | undefined;
@@ -40,7 +42,10 @@ export interface LaterChange {
 export interface UncarriedChange {
   readonly order: OrderNumber;
   readonly atMs: number;
-  /** The kind of the change. After a damaged part of the archive, only the command's kind is known. */
+  /**
+   * The kind of the change. For a request found after a damaged part of the archive, this is the kind of the command
+   * instead.
+   */
   readonly kind: string;
   readonly reason:
     | "undone"
@@ -54,7 +59,7 @@ export interface UncarriedChange {
 
 export const originOf = (row: ChangeRow): Position => carriedFromOf(row) ?? row.position;
 
-/** The origin of each change of an order, by its position. */
+/** Maps the position of each change of an order to its origin: the position at which that change first happened. */
 export async function originsOfOrder(
   market: ReplayedMarket,
   order: OrderNumber,
@@ -66,8 +71,8 @@ export async function originsOfOrder(
 }
 
 /**
- * Whether the state at the restore point (`moment`) has this order. Two markets that ran at once may have given its
- * number to different orders.
+ * Whether the market at the restore point (`moment`) already has this order. Comparing order numbers is not enough: two
+ * markets that ran at the same time may have given one number to different orders.
  */
 export async function orderSurvivesRestore(moment: ReplayedMarket, { order }: OrderState): Promise<boolean> {
   if (!hasOrder(moment.market, order.number)) return false;
@@ -75,7 +80,10 @@ export async function orderSurvivesRestore(moment: ReplayedMarket, { order }: Or
   return own?.order.position === order.position && own.order.at === order.at;
 }
 
-/** Finds the changes to carry over. `shared` is the position up to which `source` and `moment` have the same history. */
+/**
+ * Finds the changes that `source` made after position `shared` to orders that exist at the restore point (`moment`). Up
+ * to `shared`, both have the same history.
+ */
 export async function laterChanges(
   moment: ReplayedMarket,
   source: ReplayedMarket,
@@ -100,7 +108,10 @@ export async function laterChanges(
   return found.map((later) => ({ ...later, request: requests.get(later.row.position) }));
 }
 
-/** The requests beyond `end` that may have changed surviving orders. Their outcomes are unknown. */
+/**
+ * Lists the archived requests after `end`, where damage stopped the replay, that may have changed orders of the
+ * restored market. Their outcomes are unknown.
+ */
 export async function changesBeyondDamage(
   moment: ReplayedMarket,
   archive: ArchivedMarket,

@@ -1,4 +1,7 @@
-/** Reads the archived log after an index without applying it, so it continues beyond gaps and damage. */
+/**
+ * Reads the archived log after a given index. The entries are not applied, so reading can continue past gaps and
+ * damaged segments.
+ */
 import type { Batch } from "../../../market/core/apply.ts";
 import { readBatch } from "../../store/entry-input.ts";
 import { lastArchivedIndex } from "../maintenance/inventory.ts";

@@ -15,15 +15,15 @@ import type { NewestState } from "./newest-state.ts";
 import { type ArchivedMarket, replay } from "./replay.ts";
 
 /**
- * Orders after the full copy are counted by a replay in memory, which reads at most this much. An idle day has 1,440
- * segments.
+ * How much of an archive may be read for a replay in memory, which counts the orders placed after the full copy. For
+ * scale, an idle market writes 1,440 segments a day.
  */
 const replayLimits = { bytesMax: 2 * 1024 * 1024, objectsMax: 2_000 } as const;
 
 export interface MarketFolder {
   /** The market's cluster id. */
   readonly id: string;
-  /** The location to pass to `restore`. */
+  /** The path or URL of this folder, as the operator would pass it to `bazaar restore`. */
   readonly location: string;
   readonly objects: MarketObjects;
 }
@@ -40,7 +40,10 @@ export interface MarketSummary extends MarketFolder {
   readonly hasHolds?: boolean;
 }
 
-/** Lists the markets' folders. If `location` is itself the folder of a market, it comes first. */
+/**
+ * Lists the markets' folders in the archive at `location`. If `location` is itself a market's folder, that folder is
+ * listed first.
+ */
 export async function marketFolders(storage: Objects, location: string): Promise<readonly MarketFolder[]> {
   const names = await storage.folders();
   const inner = names
@@ -77,8 +80,8 @@ export async function summarize(folder: MarketFolder, name: string | undefined):
 }
 
 /**
- * Replays the archive into `store`. Returns `undefined` if the archive is too large or a read fails; `store` then has
- * what was replayed so far.
+ * Replays a small archive into the in-memory `store`. Returns `undefined` if the archive is too large or a read fails;
+ * `store` then contains what was replayed up to that point.
  */
 export async function replayInMemory(
   { objects, inventory }: ArchivedMarket,
@@ -106,7 +109,7 @@ async function countOrders(
   inCopy: number,
 ): Promise<Pick<MarketSummary, "orders" | "isExact" | "hasHolds">> {
   const store = new MemoryStore();
-  // Whatever ends the replay, even a command that throws, the orders so far are a lower bound.
+  // If the replay ends early for any reason, even a command that throws, the orders replayed so far give a lower bound.
   const end = await replayInMemory(archive, copy, store);
   return {
     orders: Math.max(inCopy, store.mutableRows.orders.length),
@@ -124,8 +127,8 @@ export function ordersText({ orders, isExact, hasHolds }: MarketSummary): string
 }
 
 /**
- * Describes where a market came from. A restored market has its parent's restorations plus one. If several markets were
- * never restored, the parent cannot be identified.
+ * Describes whether a market was created new or restored, and from which parent. The parent is the market with the same
+ * list of restorations except for the last. If several markets match, none is named.
  */
 function originText({ name, restorations }: MarketSummary, all: readonly MarketSummary[]): string {
   if (restorations === undefined) return "no usable full copy";

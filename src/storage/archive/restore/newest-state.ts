@@ -1,4 +1,7 @@
-/** Replays an archive to its end in a scratch directory, to learn what happened after some state of the market. */
+/**
+ * Replays an archive to its end in a temporary directory, so that the caller can find out what happened after an
+ * earlier state of the market.
+ */
 
 import { rmSync } from "node:fs";
 import { type JournalChange, readChangeRow } from "../../../app/schema.ts";
@@ -29,7 +32,7 @@ export type NewestState = ReplayedMarket & { readonly problem?: string };
 export const noUsableCopyFailure = (): CommandFailure =>
   new CommandFailure(
     exitCodes.verification,
-    "The archive has no full copy that can be used, and its log alone restores nothing.",
+    "The archive has no full copy that can be used, and a market cannot be restored from its log alone.",
     ["If the market runs, `status` says why there is none yet. Otherwise restore a backup file."],
   );
 
@@ -72,7 +75,7 @@ export async function withNewestState<Result>(
   return await withScratchStore(scratch, replayAndUse, after);
 }
 
-/** Yields the rows of each `ChangesPage`. */
+/** Reads the store's change feed page by page, and yields the encoded rows of each page. */
 export async function* changePages(
   store: Store,
   filter: Omit<ChangesFilter, "limit">,
@@ -84,7 +87,7 @@ export async function* changePages(
   }
 }
 
-/** Yields what each command after a position has changed, oldest first. */
+/** Yields the change feed's row for each command after the position `after`, oldest first. */
 export async function* changesAfter(
   { store, market }: ReplayedMarket,
   after: Position,

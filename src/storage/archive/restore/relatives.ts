@@ -1,7 +1,7 @@
 /**
- * Finds the markets in an archive that descend from the same original as the one to be restored, such as the result of
- * a first attempt to undo a mistake. Such *relatives* share its secret and its clients, who may hold order numbers from
- * any of them.
+ * Finds the *related* markets in an archive: those that descend from the same original as the market to be restored.
+ * One example is the result of an earlier restore. Related markets share their secret and their clients, so a client
+ * may hold order numbers from any of them.
  */
 import { dirname, resolve } from "node:path";
 import type { Restoration } from "../../../protocol/restoration.ts";
@@ -19,15 +19,19 @@ export interface RelatedMarket extends ArchivedMarket {
   readonly id: string;
   readonly location: string;
   readonly restorations: readonly Restoration[];
-  /** The operator has accepted losing this relative's changes up to this time, and may have re-entered them by hand. */
+  /**
+   * The operator has accepted losing this related market's changes up to this Unix time, and may have re-entered them
+   * by hand.
+   */
   readonly dismissedUntilMs: number;
-  /** Both markets have the same history up to this position. */
+  /** The position up to which this market and the market being restored have the same history. */
   readonly sharedThrough: number;
 }
 
 /**
- * Finds the related markets next to `location`, the argument of `restore`. There can be some only if that is a market's
- * folder. For `accepted`, see shipping/accepted.ts.
+ * Finds the related markets in the folders beside `location`, the argument of `restore`. Returns none unless `location`
+ * is one market's folder. `accepted` has, for each cluster id, the log index up to which the operator has accepted
+ * losing its sales (shipping/accepted.ts).
  */
 export async function findRelatives(
   location: string,
@@ -43,7 +47,7 @@ export async function findRelatives(
     (error: unknown): readonly never[] => {
       if (!(error instanceof ArchiveFailure)) throw error;
       warn(
-        `${place} cannot be read: ${error.message}. If it has another restore of this market, that one's order numbers may be used again, and its shipments and refunds are unknown.`,
+        `${place} cannot be read: ${error.message}. If it contains another restore of this market, that restore's order numbers may be used again, and its shipments and refunds are unknown.`,
       );
       return [];
     };
@@ -70,7 +74,8 @@ async function openIfRelated(
   if (other === undefined || shared === undefined) return [];
   const inventory = await takeInventory(folder.objects);
   const ends = [...inventory.copies, ...inventory.segments.map(({ last, atMs }) => ({ index: last, atMs }))];
-  // A restore before version 0.5 did not record what it had read, so its time is used instead.
+  // A restore before version 0.5 did not record how far it had read other markets. Assume that it read everything
+  // archived before the time of that restore.
   const unrecorded = own.restorations.findLast(({ accepted }) => accepted === undefined);
   const sinceMs = unrecorded === undefined ? 0 : restoredAtMs(unrecorded);
   const wasRead =
@@ -100,7 +105,10 @@ export function sharedThrough(own: Ancestry, other: Ancestry): number | undefine
 const unsharedRestorations = (of: Ancestry, other: Ancestry): readonly Restoration[] =>
   of.restorations.filter(({ resumedAfter }, i) => resumedAfter !== other.restorations[i]?.resumedAfter);
 
-/** Reads the origin from a full copy's metadata. Returns `undefined` if no copy has readable metadata. */
+/**
+ * Reads the market's identity and list of restorations from the newest readable full copy. Returns `undefined` if no
+ * copy has readable metadata.
+ */
 export async function originOf(objects: MarketObjects): Promise<Origin | undefined> {
   for (const copy of (await listCopies(objects)).copies.toReversed()) {
     try {

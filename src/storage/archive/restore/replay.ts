@@ -24,7 +24,7 @@ export interface ArchivedMarket {
   readonly inventory: Inventory;
 }
 
-/** The reason why nothing of a folder can be replayed. */
+/** The reason given in messages when a market's archive folder cannot be replayed at all. */
 export const noFullCopyReason = "it has no usable full copy";
 
 export interface IntactCopy {
@@ -32,13 +32,13 @@ export interface IntactCopy {
   readonly backup: CheckedBackup;
 }
 
-/** A market in memory with its store. */
+/** A market that was rebuilt in memory from an archive, together with the store that holds its rows. */
 export interface ReplayedMarket {
   readonly market: Market;
   readonly store: Store;
   /** The last entry that was applied. */
   last: EntryId;
-  /** The latest time that is known to be included, in Unix milliseconds. */
+  /** The time up to which this state is known to include every change, in Unix milliseconds. */
   atMs: number;
 }
 
@@ -54,7 +54,8 @@ export async function findIntactCopy(
   for (const copy of inventory.copies.filter(({ atMs }) => atMs <= untilMs).reverse()) {
     try {
       const backup = await checkBackup(openCopyAsFile(objects, copy));
-      // The clock of the copy's host may have been behind the leader's.
+      // Check the market's own time too: `atMs` comes from the host that wrote the copy, whose clock may have been
+      // behind the leader's.
       if (backup.state.counters.time <= untilMs) return { copy, backup };
     } catch (error) {
       if (!(error instanceof BackupDamaged)) throw error;
@@ -65,8 +66,8 @@ export async function findIntactCopy(
 }
 
 /**
- * Fills an empty store with the state before the first entry whose time is after `untilMs`, or at the archive's end.
- * `problem` says why it stopped earlier.
+ * Loads a full copy into an empty store, and applies the archived log entries up to the time `untilMs`, or to the
+ * archive's end. If the replay had to stop earlier, `problem` in the result says why.
  */
 export async function replay(
   { objects, inventory }: ArchivedMarket,
@@ -77,7 +78,10 @@ export async function replay(
   const market = restoreMarket(await fillStore(openCopyAsFile(objects, copy), backup, undefined, store));
   const last = { index: logIndex(backup.contents.index), term: term(backup.contents.term) };
   const replayed: ReplayedMarket = { market, store, last, atMs: copy.atMs };
-  /** Stopping early is no problem if everything up to `untilMs` has been replayed. */
+  /**
+   * Builds the result for a replay that cannot continue. It omits `problem` if everything up to `untilMs` has been
+   * replayed.
+   */
   const stopped = (problem: string): ReplayedMarket & { readonly problem?: string } =>
     replayed.atMs >= untilMs ? replayed : { ...replayed, problem };
   for await (const read of readSegments(objects, contiguousSegmentsAfter(inventory.segments, last.index))) {
@@ -94,10 +98,13 @@ export async function replay(
   const missing = replayed.last.index + 1;
   return missing > lastArchivedIndex(inventory)
     ? replayed
-    : stopped(`it lacks the log's entries from ${missing} on`);
+    : stopped(`the archived log has a gap that begins at entry ${missing}`);
 }
 
-/** Entries after `untilMs` are applied only to a copy of the market, to compare its hash. */
+/**
+ * Applies a segment's entries up to the time `untilMs`. Later entries are applied only to a copy of the market, so that
+ * the segment's state hash can still be verified.
+ */
 async function applySegment(
   replayed: ReplayedMarket,
   { entries, stateHash }: SegmentContents,
@@ -129,7 +136,7 @@ async function applySegment(
     replayed.store.append(id.index, id.term, rows);
     replayed.last = id;
     replayed.atMs = Math.max(replayed.atMs, batch.at);
-    // Short entries may produce large rows.
+    // Wait for the store after every entry, because even a short entry may produce large rows.
     await replayed.store.waitForCapacity();
   }
   if (beyond === undefined) replayed.last = decoded.at(-1)?.id ?? replayed.last;
@@ -138,8 +145,8 @@ async function applySegment(
 }
 
 /**
- * Applies a batch as the next entry of the log. `body` is the hash of the request that its command stands for. Only a
- * restore may give it, because no replica replays the entries of a restore.
+ * Applies a batch to the replayed market as its next log entry. `body` overrides the hash of the request body that is
+ * stored with the reply. Only a restore may pass it, because no replica replays a restore's entries.
  */
 export async function appendEntry(
   replayed: ReplayedMarket,

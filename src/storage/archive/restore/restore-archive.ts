@@ -40,14 +40,17 @@ export interface ArchiveRestore extends HistoryReadOptions {
   /** The time to restore to, in Unix milliseconds, or `untilNewest`. */
   readonly untilMs: number;
   readonly relatives?: readonly RelatedMarket[];
-  /** The losses of other markets' sales that the archived market's operator has accepted (shipping/accepted.ts). */
+  /**
+   * For each other market, the log index up to which the archived market's operator has accepted losing its sales
+   * (shipping/accepted.ts).
+   */
   readonly accepted?: Readonly<Record<string, number>>;
 }
 
 const restoreFailure = (message: string, ...advice: string[]): CommandFailure =>
   new CommandFailure(exitCodes.verification, message, advice);
 
-/** The full copy to begin with. Throws `CommandFailure` if there is none. */
+/** Finds the full copy from which the restore starts. Throws `CommandFailure` if no usable copy is old enough. */
 export async function startingCopy({ archive, untilMs, warn }: ArchiveRestore): Promise<IntactCopy> {
   const found = await findIntactCopy(archive, untilMs, warn);
   if (found !== undefined) return found;
@@ -55,7 +58,7 @@ export async function startingCopy({ archive, untilMs, warn }: ArchiveRestore): 
   if (next === undefined) throw noUsableCopyFailure();
   throw restoreFailure(
     `The archive does not reach back to ${isoTime(untilMs)}.`,
-    `The earliest moment is --until ${isoTime(next.atMs)}.`,
+    `The earliest time that can be restored is --until ${isoTime(next.atMs)}.`,
   );
 }
 
@@ -79,11 +82,14 @@ export async function replayToGoal(
 
 export interface FilledFromArchive extends FilledStoreState {
   readonly atMs: number;
-  /** The kinds of the commands that protect the market. */
+  /**
+   * The kinds of the commands that the restore added to protect the market, such as erasures and skips of used order
+   * numbers.
+   */
   readonly kept: readonly string[];
   readonly carried: CarryOverSummary;
   readonly writtenOff: WriteOffResult;
-  /** Whether the source and its relatives could be read to their ends. */
+  /** Whether the source market and all related markets could be read to the ends of their archives. */
   readonly isComplete: boolean;
 }
 
@@ -126,8 +132,8 @@ export async function fillFromArchive(
 }
 
 /**
- * Applies the shipments and payments from the dropped histories that the `known` branches do not cover. `undo` is
- * passed on to `carryOverChanges`.
+ * Applies the shipments, refunds and other order changes from the dropped histories, except those at positions that
+ * `known` says were already handled. `undo` is passed on to `carryOverChanges`.
  */
 async function applyCorrections(
   restored: ReplayedMarket,
@@ -147,12 +153,13 @@ async function applyCorrections(
     .filter(({ order, isCancelled }) => !isCancelled && !undo.has("fulfillments") && !undo.has(`${order}`));
   const abandonedHolds = histories.flatMap((history) => history.abandonedHolds);
   const beyondDamage = histories.flatMap((history) => history.beyondDamage ?? []);
-  // Pause offers to waiting lists, so that freed units stay available for writing off shipped parcels. The market makes
-  // the due offers when it starts.
+  // Pause offers to waiting lists, so that they do not take freed units that are needed for writing off shipped
+  // parcels. The market makes any postponed offers when it starts.
   const pausesOffers = later.length + parcels.length > 0 && mayMakeOffers(restored.market);
   if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: true });
   const outcomes = await carryOverChanges(restored, later, undo);
-  // A dropped order may have bought units that a carried cancellation has freed.
+  // Write off parcels only after the carry-over, because a dropped order may have bought units that a carried-over
+  // cancellation frees.
   const writtenOff = await writeOffParcels(restored, { parcels, abandonedHolds }, outcomes);
   if (pausesOffers) await runAsRestorer(restored, { kind: "set-offers", isPaused: false });
   await refuseShippedRequests(restored, parcels);
@@ -163,7 +170,10 @@ async function applyCorrections(
   };
 }
 
-/** Reads the histories that the restored market does not continue. For `accepted`, see `Restoration`. */
+/**
+ * Reads the histories that the restore drops: the source market's after the restore point, and those of related
+ * markets. The result's `accepted` is explained at `Restoration`.
+ */
 async function readHistories(restore: ArchiveRestore, copy: IntactCopy, moment: ReplayedMarket) {
   const { archive, untilMs, relatives = [] } = restore;
   const { cluster, restorations } = copy.backup.origin;
@@ -177,7 +187,8 @@ async function readHistories(restore: ArchiveRestore, copy: IntactCopy, moment: 
   for (const relative of relatives) {
     const history = await readRelatedMarketHistory(restore, moment, relative);
     read.push(history);
-    // A market that began after the restore point has only sales that the operator has chosen to drop.
+    // If a related market began after the restore point, the operator has chosen to drop all its sales. Record their
+    // loss as accepted.
     if (isWhole(history) && relative.restorations.some((each) => restoredAtMs(each) > untilMs))
       accepted[relative.id] = lastArchivedIndex(relative.inventory);
   }

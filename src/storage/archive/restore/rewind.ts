@@ -1,6 +1,7 @@
 /**
- * What a restore keeps of the history that it drops: the numbers that were given out, and whatever protects the market or
- * its customers. Each feature says what the latter is (`Feature.rewind`).
+ * Collects and applies the commands that a restore keeps from the history it drops: those that protect the market or
+ * its customers, such as erasures. Each feature declares its own in `Feature.rewind`. They are applied together with
+ * the commands that skip used order numbers and item ids (used-numbers.ts).
  */
 
 import { type Command, readChangeRow, requiredRules, schema } from "../../../app/schema.ts";
@@ -24,13 +25,13 @@ const finalChangeHandlers = new Map(
   featureRewinds.flatMap(({ final = [] }) => final.map((each) => [each.change.name, each])),
 );
 
-/** Receives what a restore drops, oldest first. */
+/** Receives the changes and commands that a restore drops, oldest first. */
 export interface DroppedHistorySink {
-  /** The rows of a `ChangesPage`. */
+  /** Receives the encoded rows of one page of the change feed (`ChangesPage`). */
   changes(rows: Uint8Array): void;
   /**
-   * Receives a client's command that produced no change in the feed. `isReplayed` is false if it comes after a damaged
-   * part of the archive.
+   * Receives a client's command that does not appear in the change feed. `isReplayed` is false if the command comes
+   * after a damaged part of the archive.
    */
   command(command: AnyCommand, atMs: number, isReplayed: boolean): void;
 }
@@ -39,8 +40,9 @@ const commandsToRepeat = (market: Market, command: AnyCommand): readonly AnyComm
   featureRewinds.flatMap(({ repeat }) => repeat?.(market, command) ?? []);
 
 /**
- * Collects the dropped commands that protect the market or its customers. In the result, `isComplete` says whether all
- * later entries could be read. Erasures found after damage are also applied to `newest`.
+ * Collects the commands from after the restore point that must be repeated because they protect the market or its
+ * customers. In the result, `isComplete` says whether all later entries could be read. Erasures found after a damaged
+ * part of the archive are also applied to `newest`.
  */
 export async function protectingCommands(
   archive: ArchivedMarket,
@@ -66,7 +68,8 @@ export async function protectingCommands(
         dropped?.command(command, entry.at, isReplayed);
     }
   }
-  // Add these commands after the erasures, because the erasures do not cover the rows that these commands create.
+  // Add the commands for irreversible changes after the erasures, because the erasures do not apply to the rows that
+  // those commands create.
   for await (const rows of changePages(newest.store, { after: market.position, through })) {
     dropped?.changes(rows);
     commands.push(...(await commandsForFinalChanges(moment, changesOf(rows))));
@@ -82,8 +85,8 @@ export const revealedItems = (moment: Market, newest: Market): readonly string[]
   });
 
 /**
- * Returns commands that preserve the irreversible changes that a related market made after a position. Customers are
- * left out, because another market may have erased them.
+ * Returns commands that repeat the irreversible changes, such as refused payments, that a related market made after a
+ * position. Customer data is removed from them, because another market may have erased those customers.
  */
 export async function finalCommands(
   moment: ReplayedMarket,
@@ -135,11 +138,13 @@ interface RestorerOptions {
   readonly at?: number;
   /** The version of the rules to adopt first. */
   readonly rules?: number;
-  /** The hash of the request that the command stands for (see `appendEntry`). */
+  /** The hash of the original request's body, to be stored with the reply (see `appendEntry`). */
   readonly body?: Hash128 | undefined;
 }
 
-/** Applies a command with the restore as its actor. Returns whether the market has accepted it. */
+/**
+ * Applies a command to the restored market, recording the restore as its actor. Returns whether the market accepted it.
+ */
 export async function runAsRestorer<Given extends AnyCommand>(
   restored: ReplayedMarket,
   command: Given,
@@ -156,7 +161,10 @@ export async function runAll(restored: ReplayedMarket, commands: Iterable<AnyCom
   for (const command of commands) await runAsRestorer(restored, command);
 }
 
-/** Applies the protecting commands as the first commands of the restored market. */
+/**
+ * Applies the commands that protect the market or its customers (see `protectingCommands`). The market must accept
+ * every one of them.
+ */
 export async function applyProtectingCommands(
   restored: ReplayedMarket,
   commands: readonly AnyCommand[],

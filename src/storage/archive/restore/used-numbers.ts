@@ -1,6 +1,6 @@
 /**
- * The order numbers and item ids that a restored market must not give out again. All other ids are random, or are
- * positions, which a restore advances anyway (restored-state.ts).
+ * Finds the order numbers and item ids that a restored market must not assign again. Other ids need no such care: they
+ * are random, or are positions, which a restore advances anyway (restored-state.ts).
  */
 
 import { type Command, schema } from "../../../app/schema.ts";
@@ -14,14 +14,20 @@ import type { ArchivedMarket, ReplayedMarket } from "./replay.ts";
 
 /** The most orders that one log entry can hold, given the leader's limit on the work per entry. */
 const ordersPerEntryMax = workPerTurn / smallWork;
-/** The most orders that are assumed for all unreadable entries together. The index of orders needs numbers below 2^32. */
+/**
+ * The cap on the number of orders that all unreadable log entries together are assumed to contain. The index of orders
+ * needs order numbers below 2^32.
+ */
 const unreadOrdersMax = 100_000_000;
 /**
- * Dropped item ids are reserved by retired placeholder items, but only up to this share of the item limit, to leave
- * room for new items.
+ * A restore reserves dropped item ids by adding retired placeholder items. It fills at most this fraction of the
+ * market's item limit, to leave room for new items.
  */
 const itemsShareMax = 0.9;
-/** Items per command are limited, because all changes of one command must fit on one page of the feed. */
+/**
+ * How many item ids one `skip-items` command may skip. All changes of one command must fit on one page of the change
+ * feed.
+ */
 const itemsPerCommand = 500;
 
 export interface UsedNumbers {
@@ -30,8 +36,8 @@ export interface UsedNumbers {
 }
 
 /**
- * Finds the numbers that were given out. `end` is the last state that could be replayed; every later command is assumed
- * to have succeeded.
+ * Finds the order numbers and item ids that the archived market has assigned. `end` is the last state that could be
+ * replayed; every later command is assumed to have succeeded.
  */
 export async function usedNumbers(archive: ArchivedMarket, end: ReplayedMarket): Promise<UsedNumbers> {
   let nextOrder: number = newOrderNumber(end.market);
@@ -48,7 +54,7 @@ export async function usedNumbers(archive: ArchivedMarket, end: ReplayedMarket):
   return { nextOrder: nextOrder + Math.min(unread * ordersPerEntryMax, unreadOrdersMax), lastItem };
 }
 
-/** Returns the commands that make `market` skip the numbers that were already given out. */
+/** Returns the commands that make `market` skip the order numbers and item ids that were already assigned. */
 export function skippingCommands(
   market: Market,
   used: readonly UsedNumbers[],
@@ -60,7 +66,7 @@ export function skippingCommands(
   const room = Math.max(market.items.length, Math.floor(itemsShareMax * market.rules.itemsMax));
   if (lastItem > room)
     warn(
-      `The market is near its limit of items, so new items may get the dropped ids above ${room}. Look items up by name or sku.`,
+      `The market is near its limit of items, so ids above ${room}, which belonged to items that the restore dropped, may be given to new items. Look items up by name or sku instead of by id.`,
     );
   const last = Math.min(lastItem, room);
   for (let count = market.items.length; count < last; count += itemsPerCommand)

@@ -1,15 +1,17 @@
 /**
- * Takes the units of dropped parcels from the restored stock, so that nobody can buy them again.
+ * Writes off the units of parcels that were shipped for orders that a restore drops, so that nobody can buy those units
+ * again.
  *
- * A hold that became a shipped order always ends. The units then come from these sources, in this order:
+ * If a hold became such an order, that hold is always ended. The units are then taken from these sources, in this
+ * order:
  * 1. the free stock at the parcel's locations;
  * 2. holds at those locations that their buyers later abandoned;
  * 3. the free stock and the abandoned holds at other locations that sell;
  * 4. orders whose cancellation or return the operator wanted to undo;
  * 5. any other hold, the newest first.
  *
- * If source 3, 4 or 5 is needed, the operator is warned. A dropped delivery may explain such a shortage, but it may
- * also be the mistake that the restore undoes, so it is not trusted.
+ * If source 3, 4 or 5 is needed, the operator is warned. A delivery of stock after the restore point may explain such a
+ * shortage. It is not repeated, because it may be the very mistake that the restore undoes.
  */
 
 import {
@@ -43,11 +45,11 @@ export interface WriteOffResult {
 
 interface Shortage extends ShippedUnits {
   readonly parcel: DroppedParcel;
-  /** The units that are still to be taken. */
+  /** How many of the shipped units have not yet been written off. */
   left: number;
 }
 
-/** A hold or an order that has units of an item, and can give them back. */
+/** A hold or an order that has taken units of an item, and can return them to the free stock. */
 interface ReleasableUnits {
   readonly id: ItemId;
   readonly location?: string;
@@ -56,8 +58,8 @@ interface ReleasableUnits {
 }
 
 /**
- * Removes the parcels' units from the stock. Offers to waiting lists must be paused. Changes that could not be undone
- * are recorded in `outcomes`.
+ * Removes the units of dropped parcels from the restored stock. The caller must have paused offers to waiting lists. If
+ * a change that the operator wanted to undo has to be applied after all, its entry in `outcomes` is updated.
  */
 export async function writeOffParcels(
   restored: ReplayedMarket,
@@ -109,7 +111,10 @@ export async function writeOffParcels(
   };
 }
 
-/** Takes free units, and releases reserves from the end of the list for as long as units are missing. */
+/**
+ * Writes off free units at `locations`. While units are still missing, it releases the last of the `reserves` (holds or
+ * orders), and tries again.
+ */
 async function coverShortage(
   restored: ReplayedMarket,
   shortage: Shortage,
@@ -152,8 +157,8 @@ const heldUnits = (
   holds.flatMap((hold) => partsOf(hold.lines).map((part) => ({ ...part, release: () => end(hold) })));
 
 /**
- * The units that the changes which the operator undid would have freed. The oldest change is last in the list, so it is
- * carried over first.
+ * Lists the units that could be freed by applying the changes that the operator chose to undo. The list is used from
+ * its end, so the oldest change is placed last.
  */
 function undoneUnits(restored: ReplayedMarket, outcomes: Outcomes): readonly ReleasableUnits[] {
   const redo = async (later: LaterChange): Promise<void> => {

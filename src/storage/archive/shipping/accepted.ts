@@ -1,13 +1,16 @@
 /**
- * Records in a market's folder that its operator has accepted losing the sales of another folder, up to a log index.
- * Each record is an empty object, so hosts never overwrite each other's records.
+ * Records in a market's archive folder that its operator has accepted losing another market's sales, up to a log index.
+ * Each record is an empty object whose name carries the data, so hosts never overwrite each other's records.
  */
 import { keysOf, type MarketObjects } from "../objects/objects.ts";
 
 export const writeAcceptedLoss = (objects: MarketObjects, cluster: string, index: number): Promise<void> =>
   objects.put(`accepted/${cluster}-${index}`, new Uint8Array());
 
-/** The highest accepted index of each cluster id. */
+/**
+ * Reads, for each other market's cluster id, the highest log index up to which the operator has accepted losing its
+ * sales.
+ */
 export async function readAcceptedLosses(objects: MarketObjects): Promise<Record<string, number>> {
   const accepted: Record<string, number> = {};
   for (const key of await keysOf(objects, "accepted/")) {

@@ -1,6 +1,6 @@
 /**
- * Archiving within an order replica: combines the log shipper, the maintenance schedule and the host's notes, and
- * reports their status.
+ * Runs archiving within an order replica. It combines the log shipper, the maintenance schedule and the host's local
+ * notes about the archive, and reports their status.
  */
 import {
   type ArchiveConfig,
@@ -31,13 +31,18 @@ interface ArchiverPorts extends MaintenanceRunner {
   readonly notes: MarketObjects;
 }
 
-/** Entries up to `through` have waited for the archive since this Unix time. */
+/**
+ * Records that the log entries up to index `through` have been waiting to be archived since the Unix time `sinceMs`.
+ */
 interface Lag {
   readonly through: number;
   readonly sinceMs: number;
 }
 
-/** The owner must call `shipper.poll`, `maintain` and `syncNotes` several times a second. They never reject. */
+/**
+ * The replica that owns an `Archiver` must call `shipper.poll`, `maintain` and `syncNotes` several times a second. None
+ * of them ever rejects.
+ */
 export class Archiver {
   readonly shipper: Shipper;
   readonly #location: string;
@@ -84,7 +89,7 @@ export class Archiver {
     };
   }
 
-  /** Warns of new trouble, and runs maintenance if it is due. */
+  /** Logs a warning for each new archive failure or damaged object, and runs the archive's maintenance if it is due. */
   async maintain(): Promise<void> {
     const { log, warn } = this.#host;
     const { problem, damaged, fullCopyAtMs } = this.status;
@@ -96,15 +101,19 @@ export class Archiver {
     if (damaged !== undefined && damaged !== this.#knownDamage)
       warn(`The archive ${this.#location} has a damaged file: ${damaged}.`);
     this.#knownDamage = damaged;
-    // The moments just before a new full copy can be restored only when the archived log reaches that copy.
+    // After a new full copy, archive the log at once: the times just before the copy cannot be restored until the
+    // archived log reaches it.
     if (fullCopyAtMs !== this.#knownCopyAtMs) this.shipper.hurry();
     this.#knownCopyAtMs = fullCopyAtMs;
-    // Run maintenance only once the archive is known to match this log: a full copy of a diverged history would corrupt
-    // it.
+    // Run maintenance only once the archive is known to match this replica's log. A full copy from a diverged history
+    // would corrupt the archive.
     if (this.shipper.isVerified) await this.#maintenance.poll(log.leadership.leading, this.shipper.cursor);
   }
 
-  /** Reads the notes of this host's other processes, and saves the archive's lag for the next start. */
+  /**
+   * Reads the warnings and requests that this host's other processes have left in the local notes, and saves the
+   * archive's lag for the next start.
+   */
   async syncNotes(): Promise<void> {
     const { notes, now } = this.#ports;
     if (now() < this.#notesDueMs) return;
@@ -126,17 +135,17 @@ export class Archiver {
     this.#notesDueMs = now() + syncNotesEveryMs;
   }
 
-  /** Ships the remaining entries, until `timeout` resolves. */
+  /** Archives the remaining log entries before the replica stops. Gives up when `timeout` resolves. */
   async close(timeout: Promise<void>): Promise<void> {
     await Promise.race([this.shipper.flush(), timeout]);
     await this.#noteLag(0).catch(() => {});
     if (this.shipper.lagMs > 0 && this.#host.log.leadership.leading)
       this.#host.warn(
-        `The archive ${this.#location} lacks the newest commands. It gets them when the market runs again.`,
+        `The archive ${this.#location} lacks the market's newest changes. They will be archived when the market runs again.`,
       );
     if (this.#host.log.leadership.leading && (await Promise.race([this.#lacksCopy(), timeout])))
       this.#host.warn(
-        `The archive ${this.#location} has no full copy of this market yet, so it cannot restore it. Keep the data directory, start the market again, and run \`bazaar archive copy\`.`,
+        `The archive ${this.#location} has no full copy of this market yet, so the market cannot be restored from it. Keep the data directory, start the market again, and run \`bazaar archive copy\`.`,
       );
   }
 
@@ -153,7 +162,7 @@ export class Archiver {
     this.#notedLag = lag;
   }
 
-  /** Saves the lag in a note, unless it is at most `usualMs`. */
+  /** Saves the archive's lag in a local note for the next start, unless the lag is at most `usualMs`. */
   async #noteLag(usualMs: number): Promise<void> {
     await this.#lagResumed;
     const { notes } = this.#ports;

@@ -1,8 +1,8 @@
-/** Tracks how long entries have waited for the archive. Times are monotonic milliseconds. */
+/** Tracks how long log entries have been waiting to be archived. Times are monotonic milliseconds. */
 
 /**
- * Entries added within `everyMs` share one timestamp. Once there are `most` timestamps, further entries share the last
- * one.
+ * Bounds the number of timestamps in the backlog. Entries added within `everyMs` share one timestamp. Once there are
+ * `most` timestamps, further entries share the last one.
  */
 const markLimits = { everyMs: 100, most: 600 } as const;
 
@@ -24,7 +24,7 @@ export class Backlog {
     this.#marks.unshift({ through, sinceMs });
   }
 
-  /** How long ago the first entry after `archived` was added; 0: there is none. */
+  /** How long the first entry after the log index `archived` has been waiting. Returns 0 if no such entry exists. */
   ageMs(archived: number, nowMs: number): number {
     while ((this.#marks[0]?.through ?? Number.POSITIVE_INFINITY) <= archived) this.#marks.shift();
     return nowMs - (this.#marks[0]?.sinceMs ?? nowMs);

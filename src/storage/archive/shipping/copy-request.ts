@@ -1,4 +1,7 @@
-/** `archive copy` leaves a note for the replicas of its host, and maintenance deletes it when the copy is complete. */
+/**
+ * An operator's request for a full copy. `bazaar archive copy` writes it as a local note for the replicas on its host,
+ * and maintenance deletes the note when the copy is complete.
+ */
 import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
 
 const copyRequestKey = "copy-request";

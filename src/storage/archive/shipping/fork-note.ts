@@ -1,6 +1,6 @@
 /**
- * Remembers that the market was started from data that has diverged from its folder in the archive. Nothing may be
- * written there then, even when the log no longer has the entries that show the difference.
+ * Remembers that the market was started from data that has diverged from its folder in the archive. From then on,
+ * nothing may be written to that folder, even after the log has compacted the entries that show the divergence.
  */
 import type { MarketObjects } from "../objects/objects.ts";
 import { readNote, writeNote } from "./local-notes.ts";

@@ -1,6 +1,6 @@
 /**
- * What a host remembers about its archive: small JSON files in the data directory, which its processes share. They
- * survive a restart, and the loss of the archive.
+ * A host's *notes* about its archive: small JSON files in the data directory, shared by the host's processes. The notes
+ * survive both a restart and the loss of the archive.
  */
 import type { ArchiveLosses, ArchiveWarning } from "../../../protocol/archive.ts";
 import { DirectoryObjects } from "../objects/directory-objects.ts";
@@ -13,7 +13,10 @@ const lossesKey = "acknowledged-losses.json";
 export const notesIn = (data: string): MarketObjects =>
   objectsInFolder(new DirectoryObjects(data), "archive-notes/");
 
-/** Deletes the notes of a data directory without a market, in which an interrupted start may have left notes. */
+/**
+ * Deletes all archive notes in a data directory. Use it on a directory without a market, where an interrupted start may
+ * have left notes.
+ */
 export async function forgetNotes(data: string): Promise<void> {
   const notes = notesIn(data);
   for (const key of await keysOf(notes, "")) await notes.delete(key);
@@ -46,7 +49,10 @@ export const raiseWarning = (notes: MarketObjects, name: string, warning: Archiv
 export const withdrawWarning = (notes: MarketObjects, name: string): Promise<void> =>
   notes.delete(`${warningsFolder}${name}.json`);
 
-/** Ends all standing warnings, and returns them. */
+/**
+ * Acknowledges and deletes all open archive warnings, and returns them. If a warning is about missing sales, their loss
+ * is recorded as accepted.
+ */
 export async function acknowledgeWarnings(notes: MarketObjects): Promise<readonly ArchiveWarning[]> {
   const warnings = await standingWarnings(notes);
   for (const [key, { accepts }] of warnings) {
@@ -56,7 +62,9 @@ export async function acknowledgeWarnings(notes: MarketObjects): Promise<readonl
   return [...warnings.values()];
 }
 
-/** The warnings that nobody has acknowledged, by their keys. */
+/**
+ * Reads the archive warnings that the operator has not acknowledged yet, in a map by the key of each warning's note.
+ */
 export async function standingWarnings(notes: MarketObjects): Promise<ReadonlyMap<string, ArchiveWarning>> {
   const warnings = new Map<string, ArchiveWarning>();
   for (const key of await keysOf(notes, warningsFolder)) {

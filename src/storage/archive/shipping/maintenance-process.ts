@@ -1,6 +1,6 @@
 /**
- * Runs the archive's maintenance (storage/archive/maintenance/maintain-archive.ts) in a process of its own, because a full copy takes much processor
- * time, and decodes the whole state.
+ * Runs the archive's maintenance (storage/archive/maintenance/maintain-archive.ts) in a separate process, because
+ * taking a full copy needs much processor time, and decodes the market's whole state.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,7 @@
-/** Decides when a replica runs the archive's maintenance (storage/archive/maintenance/maintain-archive.ts), and keeps what that reports. */
+/**
+ * Decides when a replica runs the archive's maintenance (storage/archive/maintenance/maintain-archive.ts), and keeps
+ * the result of the last run.
+ */
 import { randomUUID } from "node:crypto";
 import { type ArchiveSurvey, maintenanceEveryMs } from "../../../protocol/archive.ts";
 
@@ -7,16 +10,16 @@ const times = {
   retryMs: [2_000, 60_000],
   /** A follower waits this long, so that the leader runs maintenance first. */
   followerMs: 4_000,
-  /** A run that takes longer is reported as a problem. */
+  /** A maintenance run that takes longer than this is reported as a problem. */
   runMs: 60 * 60_000,
 } as const;
 
 export interface MaintenanceRun {
-  /** The archive must include the entry with this index. */
+  /** The index of a log entry that the archive must include to count as restorable. */
   readonly through: number;
   /**
-   * An id for this replica as an examiner of the archive. It changes after a restart or a gap in the archive, when
-   * earlier findings can no longer be trusted.
+   * A random id that identifies this replica in the archive's maintenance findings. It changes after a restart or a gap
+   * in the archive, because the replica can then no longer trust earlier findings.
    */
   readonly surveyor: string;
   report(survey: ArchiveSurvey): void;
@@ -39,8 +42,8 @@ export class MaintenanceSchedule {
   #isCopyRequested = false;
   #recheckMs: number = times.retryMs[0];
   /**
-   * Whether a part of the archive could not be compared with the data. Maintenance is then retried with exponential
-   * backoff.
+   * Whether some folder of the archive could not yet be compared with this host's data. Maintenance is then retried
+   * with exponential backoff.
    */
   hasOpenCheck = false;
   /** The archive's state as last reported by a maintenance run. */
@@ -54,7 +57,9 @@ export class MaintenanceSchedule {
   get problem(): string | undefined {
     const nowMs = this.#runner.now();
     const isStuck = nowMs - (this.#runningSinceMs ?? nowMs) > times.runMs;
-    return isStuck ? "its verification or full copy has not ended within an hour" : this.#failure;
+    return isStuck
+      ? "verifying the archive or taking a full copy has been running for over an hour"
+      : this.#failure;
   }
 
   /** Runs maintenance if it is due. Never rejects. */

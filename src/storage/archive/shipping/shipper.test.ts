@@ -9,14 +9,14 @@ import { ArchiveFailure } from "../objects/objects.ts";
 import { contiguousSegmentsAfter, decodeSegment, listSegments } from "../objects/segment.ts";
 import { Shipper, type ShipperHost } from "./shipper.ts";
 
-/** A committed log, and replicas that apply and compact it. */
+/** A fake replica group: one committed log, and replicas that apply it, ship it to an archive and compact it. */
 class Group {
   readonly objects = new MemoryObjects();
   readonly entries: LogEntry[] = [];
   readonly warnings: (string | undefined)[] = [];
   nowMs = 0;
   leader = 0;
-  /** Whether the next request to the archive fails. A write may have had its effect nevertheless. */
+  /** Decides whether the next request to the archive fails. A failed write may still have stored its object. */
   fails = (): boolean => false;
 
   commit(): void {
@@ -80,7 +80,7 @@ class Group {
   }
 }
 
-test("while leaders change, replicas restart and requests fail, the archive gets every entry", async () => {
+test("the archive gets every log entry, even while leaders change, replicas restart and storage requests fail", async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = seededRandom(seed);
     const group = new Group();
@@ -117,7 +117,7 @@ test("followers archive nothing while the leader is archiving", async () => {
   );
 });
 
-test("the log keeps entries for a failing archive until it is large; then the gap is reported", async () => {
+test("while the archive fails, the log keeps unarchived entries up to its size limit; entries dropped beyond that are reported as a gap", async () => {
   const group = new Group();
   const replica = group.replica(0);
   await group.run(3, replica);
@@ -137,7 +137,7 @@ test("the log keeps entries for a failing archive until it is large; then the ga
   assert.ok((await group.archivedAfter(group.entries.length - 15)) >= group.entries.length - 6);
 });
 
-test("an archive that was emptied is noticed", async () => {
+test("the log shipper warns once when all objects of the archive have been deleted", async () => {
   const group = new Group();
   const replica = group.replica(0);
   await group.run(3, replica);
@@ -147,7 +147,7 @@ test("an archive that was emptied is noticed", async () => {
   assert.equal(group.warnings.length, 1);
 });
 
-test("a data directory that was rolled back does not write into the archive of its newer history", async () => {
+test("a replica whose data was rolled back refuses to write into the archive that holds the newer history", async () => {
   const group = new Group();
   await group.run(5, group.replica(0));
   const keys = [...group.objects.stored.keys()];

@@ -1,16 +1,16 @@
 /**
- * Writes the committed entries of one replica's log into the archive.
+ * The log shipper, which writes the committed entries of one replica's log into the archive.
  *
- * Every replica has a shipper, and none is elected. Each looks at the archive when an entry has waited for a while, and
- * writes what is missing there. The leader waits least, so the others usually find nothing to do. Committed entries are
- * the same on all replicas, so it does no harm if two write them. Hosts that do not share the archive's directory thus
- * each get a complete archive.
+ * Every replica has a shipper, and none is elected. When an entry has waited for a while, each shipper checks the
+ * archive and writes what is missing there. The leader's wait is the shortest, so the followers usually find nothing to
+ * do. Committed entries are the same on all replicas, so it does no harm if two shippers write them. As a result, hosts
+ * that do not share the archive's directory each get a complete archive.
  *
- * Listing the archive is expensive, so a follower first asks the leader what it has written. It relies on the answer
- * only after a listing has shown that both use the same storage. A segment counts as written once somebody has read it
- * back.
+ * Listing the archive is expensive, so a follower first asks the leader what it has written. The follower relies on
+ * that answer only after a listing has shown that both use the same storage. A segment counts as written once some
+ * replica has read it back.
  *
- * Nothing waits for a shipper. It reads entries back from the log, and keeps none in memory between two writes.
+ * Orders never wait for a shipper. It reads entries back from the log, and keeps none in memory between two writes.
  */
 
 import { batchTime } from "../../../app/schema.ts";
@@ -31,34 +31,45 @@ import {
 } from "../objects/segment.ts";
 import { Backlog } from "./backlog.ts";
 
-/** How long an entry waits before this replica writes it. An idle market has only ticks, which wait `tickMs` longer. */
+/**
+ * How long a log entry waits before the leader or a follower archives it. If the only waiting entries are ticks, as in
+ * an idle market, they wait `tickMs` longer.
+ */
 const shippingDelays = { leaderMs: 1_000, followerMs: 2_500, tickMs: 60_000 } as const;
-/** While the leader's writes succeed, a replica lists the archive only this often. */
+/** How often the leader and a follower list the archive, as long as the leader's writes to it succeed. */
 const listingIntervals = { leaderMs: 10_000, followerMs: 60_000 } as const;
 /**
- * How many of its newest segments the leader reports to followers, and how many segments are checked at most after a
- * listing.
+ * The number of newest segments that the leader reports to followers. Also the most segments that a shipper verifies
+ * after one listing.
  */
 const recentSegments = 16;
 const retryMs = 1_000;
-/** A segment ends with the entry that makes it exceed this size. */
+/** The target size of a segment. The entry that reaches this size is the segment's last. */
 const segmentBytes = 2 * 1024 * 1024;
-/** At its start, a shipper looks for the archive's end among this many of the newest entries first. */
+/**
+ * At startup, a shipper first searches for the archive's last segment within this many entries of the end of the log.
+ */
 const recentEntries = 10_000;
-/** The most entries that the log retains for the archive. An external engine's quota counts keys, however small they are. */
+/**
+ * The most unarchived entries that the log retains. Bytes alone are not a sufficient limit, because an external log
+ * engine's quota counts every entry, however small.
+ */
 const heldEntriesMax = 500_000;
 
 const divergedHistoryProblem =
-  "it has another history of this market, whose data directory was copied or put back. If it has sales that this data lacks, the next start names them. To go on with this data, give it a new place with --archive";
+  "the archive has another history of this market, because the data directory was copied or replaced by an older one. The next start lists any archived sales that this data lacks. To continue with this data, give --archive a new location";
 
 export interface ShipperHost {
   readonly objects: Pick<MarketObjects, "put" | "get" | "list">;
   readonly log: Pick<OperatedLog, "read" | "leadership" | "lastIndex" | "stats">;
-  /** The log keeps entries for the archive while the log is smaller than this. */
+  /** The log retains entries that are not archived yet, as long as it is smaller than this many bytes. */
   readonly keptBytes: number;
   /** The newest applied entry, and the state hash after it. */
   applied(): { readonly index: LogIndex; readonly stateHash: string };
-  /** Asks the leader for the keys of its newest segments. The result is empty if the leader does not answer at once. */
+  /**
+   * Asks the leader for the object keys of the newest segments that it has written. The result is empty if the leader
+   * does not answer at once.
+   */
   writtenByLeader(): Promise<readonly string[]>;
   /** Whether the check at startup found that the log has diverged from the archive (fork-note.ts). */
   isForked?(): Promise<boolean>;
@@ -73,23 +84,23 @@ export class Shipper {
   readonly #commands = new Backlog();
   readonly #ticks = new Backlog();
   /**
-   * Entries up to here are in the archive, or were skipped. Until the first listing, this is the index that was applied
-   * at startup.
+   * The log index up to which entries are in the archive, or were skipped. Until the archive is first listed, this is
+   * the applied index at startup.
    */
   #cursor: number;
-  /** The segment that ends at the cursor. */
+  /** The archived segment whose last entry has the index `#cursor`. */
   #last: Segment | undefined;
   /**
-   * The value of `#last` at the previous listing, or else the first segment since then. If the next listing lacks this
-   * segment, the archive was emptied.
+   * The newest segment known at the previous listing of the archive, or else the first segment written since then. If
+   * the next listing lacks this segment, the archive was emptied.
    */
   #lastListed: Segment | undefined;
-  /** The segments that were listed beyond a gap. */
+  /** Archived segments that come after the cursor, but are separated from it by missing entries. */
   #later: readonly Segment[] = [];
   #written: readonly string[] = [];
-  /** The term whose leader was seen to write into this replica's archive. */
+  /** The Raft term whose leader is known to write to the same storage as this replica. */
   #sharedTerm: number | undefined;
-  /** Entries up to this index are written without the usual wait. */
+  /** Entries up to this log index are archived at once, without the usual delay. */
   #urgentThrough = 0;
   #isLocated = false;
   #isVerified = false;
@@ -104,22 +115,28 @@ export class Shipper {
     this.#commands.add(this.#cursor, host.now());
   }
 
-  /** Entries up to this index are not written any more. If the archive lacks one, it needs a full copy. */
+  /**
+   * The log index up to which this shipper is finished. If the archive lacks an entry up to here, only a new full copy
+   * can repair that.
+   */
   get cursor(): number {
     return this.#cursor;
   }
 
-  /** The keys of the newest segments that this replica has written and read back. */
+  /** The object keys of the newest segments that this replica has written and read back. */
   get written(): readonly string[] {
     return this.#written;
   }
 
-  /** Whether the archive was reached, and was found to have the history of this replica's log. */
+  /** Whether the shipper has reached the archive, and found that its history matches this replica's log. */
   get isVerified(): boolean {
     return this.#isVerified && !this.#hasOtherHistory;
   }
 
-  /** How long the oldest command that is not known to be in the archive has waited. Ticks do not count. */
+  /**
+   * How long the oldest command that is not known to be archived has been waiting. Ticks, which the leader adds every
+   * second, are ignored.
+   */
   get lagMs(): number {
     return this.#commands.ageMs(this.#isLocated ? this.#cursor : -1, this.#host.now());
   }
@@ -135,17 +152,23 @@ export class Shipper {
     (hasCommands ? this.#commands : this.#ticks).add(index, this.#host.now());
   }
 
-  /** Makes the next poll write everything that is applied now. */
+  /** Makes the next `poll` archive every entry that has been applied so far, without the usual delay. */
   hurry(): void {
     this.#urgentThrough = this.#host.applied().index;
   }
 
-  /** Records that entries up to `through` have waited for `lagMs` already, since before this replica started. */
+  /**
+   * Restores the lag from before this replica started: entries up to index `through` have already waited `lagMs` to be
+   * archived.
+   */
   resumeLag(through: number, lagMs: number): void {
     this.#commands.prepend(through, this.#host.now() - lagMs);
   }
 
-  /** How far the log may be compacted if the store has everything up to `flushed`. */
+  /**
+   * Returns the index up to which the log may be compacted without dropping entries that the archive still needs.
+   * `flushed` is the last entry that the store has made durable.
+   */
   compactable(flushed: LogIndex): LogIndex {
     const { log, keptBytes } = this.#host;
     if (this.#hasOtherHistory || log.stats.bytes >= keptBytes || flushed - this.#cursor > heldEntriesMax)
@@ -154,14 +177,17 @@ export class Shipper {
     return logIndex(this.#isLocated ? Math.max(0, Math.min(flushed, this.#cursor - 1)) : 0);
   }
 
-  /** Call this several times a second. Resolves when the work that is due is done, or has failed. */
+  /**
+   * Archives the entries that are due. Call this several times a second. Resolves when that work has finished or
+   * failed, and never rejects.
+   */
   poll(): Promise<void> {
     const isResting = this.#host.now() < (this.#failure?.atMs ?? Number.NEGATIVE_INFINITY) + retryMs;
     if (!isResting && (!this.#isLocated || this.#failure !== undefined || this.#isDue())) this.#begin(false);
     return this.#round ?? Promise.resolve();
   }
 
-  /** Writes everything that is applied, without waiting for other replicas to do so. */
+  /** Archives every applied entry now, without waiting for other replicas to do so. */
   async flush(): Promise<void> {
     await this.#round;
     this.#begin(true);
@@ -184,7 +210,7 @@ export class Shipper {
         this.#failure = undefined;
       })
       .catch((error: unknown) => {
-        // No failure of the archive may stop the replica.
+        // Only record the error: a failure of the archive must never stop the replica.
         this.#failure = { message: (error as Error).message, atMs: this.#host.now() };
         this.#listedMs = Number.NEGATIVE_INFINITY;
       })
@@ -211,7 +237,10 @@ export class Shipper {
     }
   }
 
-  /** Moves the cursor past the segments that the leader has written. Lists the archive if that is not enough. */
+  /**
+   * Moves the cursor past the segments that the leader says it has written. Lists the archive too, if that answer
+   * cannot be relied on or leaves overdue entries.
+   */
   async #followLeader(): Promise<void> {
     const { log, now, writtenByLeader } = this.#host;
     const { term } = log.leadership;
@@ -234,8 +263,8 @@ export class Shipper {
   }
 
   /**
-   * Lists the archive, moves the cursor past its segments, and returns them. `readBack` has the keys of segments that
-   * are already verified.
+   * Lists the archive's newest segments, moves the cursor past them, and returns them. `readBack` has the object keys
+   * of segments that are already verified.
    */
   async #follow(readBack: readonly string[] = []): Promise<readonly Segment[]> {
     const { objects, log, now, applied, onGap } = this.#host;
@@ -254,9 +283,9 @@ export class Shipper {
     if (lacks(this.#last) || lacks(this.#lastListed)) {
       if (lacks(this.#last)) [this.#last, this.#cursor] = [undefined, applied().index];
       this.#lastListed = undefined;
-      onGap("The archive has lost its newest files. A new full copy is taken.");
+      onGap("The archive has lost its newest files. A new full copy will be taken.");
     }
-    // Skip this check at startup, when maintenance verifies the newest segments anyway.
+    // Verify newly listed segments, except at startup, when maintenance verifies the newest segments anyway.
     if (!isStart)
       await this.#checkUnread(
         segments.filter(({ key, last }) => last > this.#cursor && !readBack.includes(key)),
@@ -266,7 +295,10 @@ export class Shipper {
     return segments;
   }
 
-  /** Verifies segments that no replica is known to have read back: their writer may have crashed first. */
+  /**
+   * Verifies segments that no replica is known to have read back. Their writer may have crashed before it could verify
+   * them.
+   */
   async #checkUnread(segments: readonly Segment[]): Promise<void> {
     const { objects, onGap } = this.#host;
     for (const segment of segments.slice(-recentSegments)) {
@@ -275,7 +307,10 @@ export class Shipper {
     }
   }
 
-  /** Moves the cursor past these segments, and compares the archive's last entry with this replica's, if the replica has it. */
+  /**
+   * Moves the cursor past those segments that continue it without a gap. Then checks for a diverged history, by
+   * comparing the archive's last entry with this replica's entry at that index, if it has one.
+   */
   async #advance(segments: readonly Segment[]): Promise<void> {
     const reached = contiguousSegmentsAfter(segments, this.#cursor).at(-1);
     if (reached !== undefined) {
@@ -290,7 +325,10 @@ export class Shipper {
     this.#isVerified = true;
   }
 
-  /** Writes one segment after the cursor, or skips entries that the log no longer has. */
+  /**
+   * Archives the entries after the cursor as one segment. If the log has already compacted them, skips them and reports
+   * a gap.
+   */
   async #write(): Promise<void> {
     const { objects, applied, onGap } = this.#host;
     const { index, stateHash } = applied();
@@ -300,7 +338,7 @@ export class Shipper {
     const last = entries.at(-1);
     if (last === undefined) {
       const isNew = this.#last !== undefined && this.#later.length === 0;
-      const warning = `The archive has a gap: the log no longer has the entries from ${first} on. A new full copy is taken; moments between the gap and that copy cannot be restored.`;
+      const warning = `The archive has a gap: the log no longer has the entries from ${first} on. A new full copy will be taken; moments between the gap and that copy cannot be restored.`;
       this.#last = undefined;
       this.#cursor = through;
       onGap(isNew ? warning : undefined);
@@ -316,7 +354,10 @@ export class Shipper {
     this.#cursor = segment.last;
   }
 
-  /** Reads as many of these entries as fit into a segment. Empty if the first was compacted. */
+  /**
+   * Reads the log entries from `first` to `through`, as many as fit into a segment. The result is empty if `first` was
+   * compacted.
+   */
   async #collect(first: number, through: number): Promise<readonly LogEntry[]> {
     const entries: LogEntry[] = [];
     for (let room = segmentBytes; room > 0 && first + entries.length <= through; ) {

@@ -10,12 +10,12 @@ import { notesIn } from "./local-notes.ts";
 import { runMaintenanceProcess } from "./maintenance-process.ts";
 
 const pollMs = 200;
-/** How long a replica that stops waits for the archive. */
+/** How long a stopping replica waits for its last log entries to be archived. */
 const closeTimeoutMs = 3_000;
 
 const directoryNotePath = (data: string): string => join(data, "archive");
 
-/** The directory that this host has last used as its archive. */
+/** Reads which directory this host last used as its archive, if any. */
 export const lastArchiveDirectory = async (data: string): Promise<string | undefined> =>
   (await readFile(directoryNotePath(data), "utf8").catch(() => "")) || undefined;
 
@@ -35,7 +35,7 @@ async function createDirectoryOnFirstUse({ location, data }: ArchiveConfig): Pro
 }
 
 export interface RunningArchiver extends Pick<Archiver, "shipper" | "status"> {
-  /** Ships the remaining entries. Call this before the log is closed. */
+  /** Archives the remaining log entries. Call this before the log is closed. */
   close(): Promise<void>;
 }
 

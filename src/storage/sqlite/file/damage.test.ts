@@ -35,7 +35,9 @@ describe("a damaged SQLite store", () => {
     database.close();
   }
 
-  /** Overwrite a table's leaf pages except the last, which is read at startup, or all pages of an index. */
+  /**
+   * Corrupts a table's leaf pages, except the last, which is read at startup. For an index, corrupts all leaf pages.
+   */
   function overwrite(table: string): void {
     const database = new Database(scratch.file);
     const leaves = database
@@ -61,11 +63,15 @@ describe("a damaged SQLite store", () => {
   }
 
   const cases: readonly [what: string, reason: RegExp, damage: () => void][] = [
-    ["is no database", /not an SQLite database/, () => writeFileSync(scratch.file, "not a database")],
-    ["has only the start of one", /not an SQLite database/, () => truncateSync(scratch.file, 50)],
+    ["is not a database", /not an SQLite database/, () => writeFileSync(scratch.file, "not a database")],
+    [
+      "has only the first 50 bytes of a database",
+      /not an SQLite database/,
+      () => truncateSync(scratch.file, 50),
+    ],
     ["is cut short", /is damaged/, () => truncateSync(scratch.file, 20_000)],
     ["lacks a table", /a table or column is missing/, () => alter("DROP TABLE answers")],
-    ["does not say whose it is", /does not name its cluster/, () => alter("DELETE FROM market")],
+    ["does not name its cluster and replica", /does not name its cluster/, () => alter("DELETE FROM market")],
     ["lacks an item", /its rows cannot be read/, () => alter("DELETE FROM items WHERE id = 2")],
     [
       "lacks its last order",
@@ -78,7 +84,7 @@ describe("a damaged SQLite store", () => {
       () => alter("UPDATE state SET next_order = next_order - 1"),
     ],
     [
-      "has an answer from beyond its state",
+      "has a stored reply that is newer than its state",
       /the last row of answers has position/,
       () => alter("UPDATE answers SET position = 99999 WHERE position = (SELECT max(position) FROM answers)"),
     ],
@@ -87,16 +93,20 @@ describe("a damaged SQLite store", () => {
       /there is a market definition, but no state/,
       () => alter("DELETE FROM state"),
     ],
-    ["has two items of one name", /name of item/, () => alter("UPDATE items SET name = 'TUX' WHERE id = 2")],
+    [
+      "has two items with the same name",
+      /name of item/,
+      () => alter("UPDATE items SET name = 'TUX' WHERE id = 2"),
+    ],
     [
       "has a session that cannot be read",
       /its rows cannot be read/,
       () => alter("UPDATE sessions SET open = '[1'"),
     ],
-    ["has a hash that is none", /missing: a hash/, () => alter("UPDATE state SET hash = 'none'")],
+    ["has a malformed state hash", /missing: a hash/, () => alter("UPDATE state SET hash = 'none'")],
   ];
   for (const [what, reason, damage] of cases) {
-    it(`is recognised if it ${what}`, async () => {
+    it(`opening a database file throws StoreDamage if the file ${what}`, async () => {
       await fill(scratch, 200);
       damage();
       const { file } = scratch;
@@ -116,19 +126,19 @@ describe("a damaged SQLite store", () => {
     });
   }
 
-  it("is quarantined and replaced by an empty one if the writer finds the damage", async () => {
+  it("a damaged database is quarantined and replaced by an empty one if the writer thread finds the damage while opening it", async () => {
     await fill(scratch, 200);
     alter("DROP TABLE answers");
     await assertSetAside(/a table or column is missing/);
   });
 
-  it("is quarantined and replaced by an empty one if a reader finds the damage", async () => {
+  it("a damaged database is quarantined and replaced by an empty one if a reader thread finds the damage while opening it", async () => {
     await fill(scratch, 200);
     alter("DELETE FROM items WHERE id = 2");
     await assertSetAside(/its rows cannot be read/);
   });
 
-  it("is quarantined once, and a second damaged file gets the next free name", async () => {
+  it("each damaged database is quarantined under the next unused name, without overwriting an earlier one", async () => {
     for (const n of [1, 2]) {
       writeFileSync(scratch.file, "not a database");
       const { store, setAside } = await scratch.openAnyhow();
@@ -138,7 +148,7 @@ describe("a damaged SQLite store", () => {
     assert.ok(!existsSync(`${scratch.file}.set-aside-3`));
   });
 
-  it("is refused, and not moved, in a cluster that is being created", async () => {
+  it("while a cluster is being created, a damaged database file is an error, and is not quarantined", async () => {
     writeFileSync(scratch.file, "not a database");
     await assert.rejects(scratch.open({ create: true }), refused(/not an SQLite database/));
     writeFileSync(mark(), "it was bad");
@@ -146,7 +156,7 @@ describe("a damaged SQLite store", () => {
     assert.equal(readFileSync(scratch.file, "utf8"), "not a database");
   });
 
-  it("is quarantined if only its write-ahead log is left", async () => {
+  it("if the database file is missing but its write-ahead log exists, that log is quarantined", async () => {
     await fill(scratch, 5);
     rmSync(scratch.file);
     writeFileSync(`${scratch.file}-wal`, "frames");
@@ -155,7 +165,7 @@ describe("a damaged SQLite store", () => {
     assert.equal(readFileSync(`${scratch.file}.set-aside-1-wal`, "utf8"), "frames");
   });
 
-  it("stops the replica when a read finds the damage, and is quarantined at the next start", async () => {
+  it("damage found by a read stops the replica, and the database is quarantined at the next start", async () => {
     await fill(scratch, 400);
     overwrite("orders");
     const store = await scratch.open();
@@ -167,7 +177,7 @@ describe("a damaged SQLite store", () => {
     assert.ok(!existsSync(mark()));
   });
 
-  it("stops the replica when a digest, a copy or the writer finds the damage", async () => {
+  it("the replica stops when database damage is found while computing a digest, serving a snapshot or writing rows", async () => {
     const meetings = [
       ["orders", (store) => store.digest()],
       [
@@ -203,7 +213,7 @@ describe("a damaged SQLite store", () => {
     }
   });
 
-  it("fails to list its idempotency keys if one has the wrong length", async () => {
+  it("listing the stored idempotency keys throws if one of them does not have 16 bytes", async () => {
     await fill(scratch, 200);
     const database = openForReading(scratch.file);
     try {
@@ -219,7 +229,7 @@ describe("a damaged SQLite store", () => {
     }
   });
 
-  it("stops the replica when an order cannot be read", async () => {
+  it("the store treats an order with unparsable lines as damage, and stops the replica", async () => {
     await fill(scratch, 5);
     alter("UPDATE orders SET lines = '[{' WHERE number = 0");
     const store = await scratch.open();
@@ -227,7 +237,7 @@ describe("a damaged SQLite store", () => {
     assert.ok(existsSync(mark()));
   });
 
-  it("stops the replica when an order of its state is missing", async () => {
+  it("the store treats a missing order row as damage, and stops the replica", async () => {
     await fill(scratch, 50);
     alter("DELETE FROM orders WHERE number = 3");
     const store = await scratch.open();
@@ -235,7 +245,7 @@ describe("a damaged SQLite store", () => {
     assert.ok(existsSync(mark()));
   });
 
-  it("stops the replica when an order names an item that does not exist", async () => {
+  it("the store treats an order that refers to a nonexistent item as damage, and stops the replica", async () => {
     await fill(scratch, 50);
     alter(
       "UPDATE orders SET lines = json_set(lines, '$[0].id', (SELECT next_item FROM state)) WHERE number = 3",
@@ -248,7 +258,7 @@ describe("a damaged SQLite store", () => {
     assert.ok(existsSync(mark()));
   });
 
-  it("can be refilled like a new store", async () => {
+  it("after a damaged database is quarantined, its empty replacement can be refilled like a new store", async () => {
     await fill(scratch, 50);
     truncateSync(scratch.file, 9_000);
     const { store } = await scratch.openAnyhow();
@@ -258,7 +268,7 @@ describe("a damaged SQLite store", () => {
     assert.deepEqual((await store.digest()).problems, []);
   });
 
-  it("can be quarantined on request, but not while a store is open", async () => {
+  it("a database can be quarantined on request, but not while its store is open", async () => {
     assert.equal(setStoreAside(scratch.dir), undefined);
     await fill(scratch, 5);
     const store = await scratch.open();

@@ -1,15 +1,16 @@
 /**
  * Handles damaged database files. If the log or another replica has all of the data, the file is *quarantined* (set
- * aside) under another name for inspection, and a new, empty file takes its place. The log or a copy refills it.
- * Otherwise the file stays until `restore --keep-log` replaces it. A damaged file is never repaired and never deleted.
+ * aside) under another name for inspection, and a new, empty file takes its place. The log, or a copy from another
+ * replica, then refills the new file. Otherwise the damaged file stays until `restore --keep-log` replaces it. A
+ * damaged file is never repaired and never deleted.
  *
  * If damage is found while the store is in use, the file cannot be quarantined at once, because threads have it open.
- * Instead the process leaves a *mark* beside the file and stops. The next process quarantines the file before it opens
- * anything. The mark also allows an interrupted quarantine to be completed.
+ * Instead the process writes a *damage mark* (`orders.sqlite.damaged`) and stops. The next process quarantines the file
+ * before it opens anything. The mark also allows an interrupted quarantine to be completed.
  *
- * A *note* says that a file was quarantined and its replacement is being refilled. It is written before anything is
- * renamed, and removed when the refill is complete. So every process started in between knows about it, even after a
- * crash. If it cannot be read, its existence is reported.
+ * A *refill note* (`orders.sqlite.refilling`) says that a file was quarantined and its replacement is being refilled.
+ * It is written before anything is renamed, and removed when the refill is complete. So every process started in
+ * between knows about the quarantine, even after a crash. If the note cannot be read, only its existence is reported.
  */
 import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -24,7 +25,7 @@ export class StoreDamage extends OperatingFailure {
   }
 }
 
-/** The damage found, and the file's new name if it is known. */
+/** A database that was quarantined: why, and its new path if that is known. */
 export interface QuarantinedFile {
   readonly reason: string;
   readonly file: string | undefined;
@@ -36,13 +37,13 @@ export const storeFile = (dir: string): string => join(dir, "orders.sqlite");
 export const markFile = (dir: string): string => `${storeFile(dir)}.damaged`;
 const noteFile = (dir: string): string => `${storeFile(dir)}.refilling`;
 
-/** Suffixes of the database, its write-ahead log, and SQLite's index of that log. */
+/** The file name suffixes of the database itself, of its write-ahead log, and of SQLite's index of that log. */
 const suffixes = ["", "-wal", "-shm"] as const;
 
 /** Why the store must be quarantined before it is opened, if an earlier process found damage; `undefined` otherwise. */
 export function damageFoundEarlier(dir: string): string | undefined {
   const marked = readMark(dir);
-  if (marked !== undefined) return marked || "it was found damaged";
+  if (marked !== undefined) return marked || "an earlier process found the database damaged";
   const file = storeFile(dir);
   if (sizeOf(file) === 0 && sizeOf(`${file}-wal`) > 0) {
     return `${file} is missing or empty, but its write-ahead log is there`;
@@ -57,13 +58,16 @@ function readMark(dir: string): string | undefined {
 
 const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 
-/** Leave a durable mark, so that the next start quarantines the file. */
+/** Writes a durable damage mark beside the database, so that the next start quarantines the database. */
 export function markDamaged(dir: string, { message }: StoreDamage): void {
-  // Without the mark, the damage will be found again when the file is next read.
+  // It is harmless if the mark cannot be written: the damage will be found again when the database is next read.
   changeIfPossible(dir, () => writeFileSync(markFile(dir), message, { flush: true }));
 }
 
-/** Change a file in `dir` durably. On a full disk nothing happens, and only information is lost. */
+/**
+ * Runs `change`, which writes or removes a mark or note in `dir`, and syncs the directory. Errors, such as a full disk,
+ * are ignored, because only diagnostic information is lost.
+ */
 function changeIfPossible(dir: string, change: () => void): void {
   try {
     change();
@@ -73,7 +77,9 @@ function changeIfPossible(dir: string, change: () => void): void {
   }
 }
 
-/** The file that was quarantined by this process or an earlier one, if the store is still being refilled. */
+/**
+ * Describes the database that this process or an earlier one quarantined, if its replacement is still being refilled.
+ */
 export function readRefillNote(dir: string): QuarantinedFile | undefined {
   const note = noteFile(dir);
   if (!existsSync(note)) return undefined;
@@ -91,7 +97,10 @@ function parseNote(dir: string): QuarantinedFile | undefined {
   }
 }
 
-/** Record that the store is durably refilled. If that fails, the next start reports the refill once more. */
+/**
+ * Removes the refill note, once the replacement of a quarantined database is durably refilled. If that fails, the next
+ * start reports the refill once more.
+ */
 export function endRefilling(dir: string): void {
   changeIfPossible(dir, () => rmSync(noteFile(dir), { force: true }));
 }
@@ -110,10 +119,12 @@ export function setStoreAside(dir: string): QuarantinedFile | undefined {
 }
 
 /**
- * Quarantine the store by renaming its files; the caller must hold the directory's lock. The order of the steps matters
- * if the process is killed between them. The mark and the note come first, because the next process needs them. The
- * database is renamed before its write-ahead log: a log without a database is recognised as incomplete, but a database
- * without its log would look valid. The mark is removed last.
+ * Quarantines the store by renaming its files. The caller must hold the directory's lock.
+ *
+ * The steps are ordered so that the process may be killed between them. The damage mark and the refill note are written
+ * first, because the next process needs them. The database is renamed before its write-ahead log: a log without a
+ * database is recognised as incomplete, but a database without its log would look valid. The damage mark is removed
+ * last.
  */
 export function quarantineFiles(dir: string, damage: StoreDamage): QuarantinedFile | undefined {
   const file = storeFile(dir);
@@ -122,7 +133,7 @@ export function quarantineFiles(dir: string, damage: StoreDamage): QuarantinedFi
   const aside = begun ?? unusedName(file);
   const setAside = { reason: damage.message, file: aside };
   if (existing.length > 0) {
-    // Do not rewrite an existing mark: on a full disk that would lose it.
+    // Do not rewrite a damage mark that already has this text: on a full disk, the rewrite would lose its content.
     if (readMark(dir) !== damage.message) markDamaged(dir, damage);
     const note = JSON.stringify({ reason: damage.message, name: basename(aside) });
     changeIfPossible(dir, () => writeFileSync(noteFile(dir), note, { flush: true }));
@@ -136,7 +147,10 @@ export function quarantineFiles(dir: string, damage: StoreDamage): QuarantinedFi
   return begun !== undefined || existing.length > 0 ? setAside : undefined;
 }
 
-/** The target name of an earlier, interrupted quarantine for the same reason, if the remaining files belong to it. */
+/**
+ * If an earlier quarantine for the same reason was interrupted, returns the name to which it was moving the files, so
+ * that the remaining files can join them.
+ */
 function interruptedQuarantineName(
   dir: string,
   { message }: StoreDamage,

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import Database from "better-sqlite3";
 import { openForWriting } from "./database.ts";
 
-test("a transaction is synced when it is committed, on macOS with a full sync", (t) => {
+test("the writer's SQLite connection syncs every commit to disk, using a full fsync on macOS", (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-database-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const identity = { cluster: "sample", replica: 1 };
@@ -19,7 +19,7 @@ test("a transaction is synced when it is committed, on macOS with a full sync", 
   assert.deepEqual(settings, ["wal", 2, 1]);
 });
 
-test("SQLite does not have the bug of versions 3.7.0 to 3.51.2, which can corrupt databases in WAL mode", () => {
+test("the bundled SQLite is newer than 3.51.2, and so lacks a bug that can corrupt databases in WAL mode", () => {
   const [major = 0, minor = 0, patch = 0] = String(
     new Database(":memory:").prepare("SELECT sqlite_version()").pluck().get(),
   )

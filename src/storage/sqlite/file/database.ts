@@ -2,9 +2,9 @@
  * Opens a replica's database file, and refuses a file of another format or another replica. The tables are in
  * sql-schema.ts.
  *
- * Conditions and limits of statements are written `+?` instead of `?`. The driver's SQLite is built with STAT4, and
- * compiles a statement again whenever a plain parameter that could change its plan is bound (see sqlite3_prepare_v2).
- * That takes ten to twenty times as long as finding a row.
+ * The store's SQL writes parameters in `WHERE` and `LIMIT` clauses as `+?` instead of `?`. The driver's SQLite is built
+ * with STAT4, and so recompiles a statement whenever a plain parameter that could change its plan is bound (see
+ * sqlite3_prepare_v2). Recompiling takes ten to twenty times as long as finding a row.
  */
 
 import { closeSync, existsSync, fstatSync, openSync, readSync } from "node:fs";
@@ -26,12 +26,15 @@ export interface Identity {
 export interface DatabaseOptions {
   readonly file: string;
   readonly identity: Identity;
-  /** The cluster is being created, so a file that already has a state is refused. */
+  /** Whether the cluster is being created. If so, a file that already contains a market's state is refused. */
   readonly create: boolean;
   readonly checkpointPages: number;
 }
 
-/** Page caches in KiB. They limit the process's memory; the operating system caches the file as well. */
+/**
+ * The sizes of SQLite's page caches, in KiB. They are small to limit the process's memory; the operating system caches
+ * the file as well.
+ */
 const cacheKiB = { writer: 16_384, reader: 4_096 } as const;
 
 const pageBytes = 4_096;
@@ -48,8 +51,8 @@ export function openForWriting(options: DatabaseOptions): Database.Database {
     // The header is checked before the first write, so that a file of another program is not changed.
     const empty = checkHeader(database, file);
     database.pragma("journal_mode = WAL");
-    // A committed transaction is durable. Each transaction contains everything that accumulated since the last one,
-    // so there are few of them.
+    // Sync every commit, so that it is durable. That is affordable because transactions are few: each contains
+    // everything that has accumulated since the last one.
     database.pragma("synchronous = FULL");
     // Needed on macOS, where a plain fsync reaches only the disk's cache. No effect elsewhere.
     database.pragma("fullfsync = ON");
@@ -65,8 +68,8 @@ export function openForWriting(options: DatabaseOptions): Database.Database {
     else {
       checkIdentity(database, options);
       database.exec(laterTables);
-      // While the market has older rules, an older program that does not maintain these indexes may have written the
-      // file.
+      // Rebuild the indexes of customer spellings and clock steps while the market has an old rules version. An older
+      // program, which does not maintain them, may have written the file.
       if ((readState(database)?.rules?.version ?? 1) < minRulesForIndexes) {
         indexEarlierSpellings(database);
         indexEarlierSteps(database);
@@ -76,7 +79,7 @@ export function openForWriting(options: DatabaseOptions): Database.Database {
   });
 }
 
-/** Programs that know this version of the rules write `customer_spellings` and `clock_steps`. */
+/** The rules version from which every program maintains the tables `customer_spellings` and `clock_steps`. */
 const minRulesForIndexes = 5;
 
 /** Open a second connection for reading. The writer must have opened the file before. */
@@ -101,8 +104,9 @@ export function setUpOrClose<T>(database: Database.Database, use: (database: Dat
 }
 
 /**
- * Open the file from a process other than its replica. An older program may have written it, so tables that it lacks
- * are shown as empty. With `identity`, this checks the file and throws as `openForWriting` does.
+ * Opens the database read-only from a process other than its replica. An older program may have written it, so any
+ * table that it lacks is created as an empty temporary table. If `identity` is given, the file's format and owner are
+ * checked, with the same errors as in `openForWriting`.
  */
 export function openFromOtherProcess(file: string, identity?: Identity): Database.Database {
   return setUpOrClose(openForReading(file), (database) => {
@@ -126,7 +130,8 @@ function limitMemory(database: Database.Database, cache: number): void {
 const wrongData = (message: string): OperatingFailure => new OperatingFailure("wrong-data", message);
 
 /**
- * SQLite treats a file of fewer than 100 bytes as empty and would overwrite it. A database has at least 512 bytes.
+ * Throws `StoreDamage` unless the file is missing, empty, or looks like an SQLite database, which has at least 512
+ * bytes. SQLite itself would treat a file of fewer than 100 bytes as empty, and overwrite it.
  */
 function refuseNonSqliteFile(file: string): void {
   if (!existsSync(file)) return;
@@ -142,14 +147,19 @@ function refuseNonSqliteFile(file: string): void {
   throw new StoreDamage(`${file} is damaged, or is not an SQLite database`);
 }
 
-/** Returns true if the database is new and has no tables. */
+/**
+ * Throws unless the file is a replica's database in a format that this program knows, or is new. Returns true if it is
+ * new and has no tables.
+ */
 function checkHeader(database: Database.Database, file: string): boolean {
   const id = Number(database.pragma("application_id", { simple: true }));
   const version = Number(database.pragma("user_version", { simple: true }));
   const tables = Number(database.prepare("SELECT count(*) FROM sqlite_schema").pluck().get());
   if (tables === 0 && id === 0 && version === 0) return true;
   if (id !== applicationId) {
-    throw wrongData(`${file} is an SQLite database, but not a replica's. Use another data directory.`);
+    throw wrongData(
+      `${file} is an SQLite database, but not a replica's database. Use another data directory.`,
+    );
   }
   const { firstRules, newest } = formats;
   if (version < firstRules || version > newest) {
@@ -162,7 +172,7 @@ function checkHeader(database: Database.Database, file: string): boolean {
   return false;
 }
 
-/** Only a program that knows the market's current rules version can continue it. */
+/** Throws if the market in this file uses a rules version that this program does not know. */
 function checkRules(database: Database.Database, file: string): void {
   const rules = database.prepare("SELECT version FROM rules").pluck().get();
   if (rules === undefined || knowsRules(Number(rules))) return;
@@ -199,7 +209,7 @@ function checkIdentity(
   const index = database.prepare("SELECT log_index FROM state").pluck().get();
   if (create && index !== undefined) {
     throw wrongData(
-      `${file} has a state already (log index ${String(index)}), but the cluster is only now being created. ` +
+      `${file} already contains a market (log index ${String(index)}), but the cluster is only now being created. ` +
         "Use an empty data directory.",
     );
   }

@@ -25,7 +25,8 @@ export function lockDirectory(dir: string): DirectoryLock {
   const database = new Database(file, { timeout: 0 });
   try {
     database.pragma("locking_mode = EXCLUSIVE");
-    // Nothing is ever written, and on a full disk a journal file could not be created.
+    // Keep SQLite's journal in memory: nothing is ever written to the lock file, and on a full disk a journal file
+    // could not be created.
     database.pragma("journal_mode = MEMORY");
     database.exec("BEGIN EXCLUSIVE");
   } catch (cause) {

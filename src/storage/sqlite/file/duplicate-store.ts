@@ -1,11 +1,14 @@
-/** Copies a store's file, which is much faster than filling a second store. */
+/** Copies a store's database file, which is much faster than filling a second store row by row. */
 import { existsSync } from "node:fs";
 import { constants, copyFile, open } from "node:fs/promises";
 import Database from "better-sqlite3";
 import { makeDirectory, syncDirectory } from "../../../lib/files/sync-directory.ts";
 import { storeFile } from "./damage.ts";
 
-/** SQLite begins a backup again if the source is written between two steps, so one step copies everything. */
+/**
+ * The number of pages to copy per step of SQLite's online backup: all of them. SQLite would restart the backup if the
+ * source were written between two steps.
+ */
 const allPages = 2 ** 31 - 1;
 
 /** Copies a store that may be in use, or on a full disk, into the empty directory `to`. The copy is not durable. */

@@ -6,12 +6,12 @@ import { OperatingFailure } from "../../../lib/failure.ts";
 import { StoreDamage } from "./damage.ts";
 import type { ThreadReport } from "./thread-messages.ts";
 
-/** A disk error counts as a lack of space if less than this is free. */
+/** An I/O error is attributed to a full disk if fewer than this many bytes are free. */
 const freeBytesMin = 1024 * 1024;
 
 /**
- * The failure for an SQLite error. Other errors are returned unchanged. A missing table is damage only while the
- * file is being opened; later it has another cause.
+ * Converts an SQLite error into a failure of the store. Other errors are returned unchanged. A missing table counts as
+ * damage only while the file is being opened, because later the same error code has other causes.
  */
 export function fileFailure(file: string, error: unknown, opening: boolean): unknown {
   if (!(error instanceof Database.SqliteError)) return error;
@@ -25,8 +25,8 @@ export function fileFailure(file: string, error: unknown, opening: boolean): unk
 }
 
 /**
- * The failure of a connection that only reads. An error that is neither SQLite's nor an operating failure means that a row is
- * damaged.
+ * Converts an error from a read-only connection into a failure of the store. Any error other than an SQLite error or an
+ * `OperatingFailure` is taken to mean that a row is damaged.
  */
 export function readFailure(file: string, error: unknown, opening: boolean): OperatingFailure {
   const failure = fileFailure(file, error, opening);
@@ -35,8 +35,8 @@ export function readFailure(file: string, error: unknown, opening: boolean): Ope
 }
 
 /**
- * Whether the disk is full, so that a retry may succeed later. A failed sync never counts, because the state on the
- * disk is then unknown.
+ * Whether this SQLite error was caused by a full disk, so that a retry may succeed later. A failed sync never counts,
+ * because the file's content on disk is then unknown.
  */
 export function isDiskFull(file: string, error: unknown): boolean {
   if (!(error instanceof Database.SqliteError)) return false;
@@ -51,7 +51,7 @@ export function lacksSpace(directory: string): boolean {
   return bavail * bsize < freeBytesMin;
 }
 
-/** The last message of a thread that has failed. */
+/** Builds the message that a worker thread sends to the store as its last, after it has failed. */
 export function failedReport(failure: OperatingFailure): ThreadReport {
   const { code, message } = failure;
   return { kind: "failed", code, message, damage: failure instanceof StoreDamage };

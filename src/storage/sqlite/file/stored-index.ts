@@ -5,7 +5,10 @@ import { storeFile } from "./damage.ts";
 import { openFromOtherProcess } from "./database.ts";
 import { readFailure } from "./file-failure.ts";
 
-/** The last log entry that the database includes; 0 if it is missing, empty or being copied into. Throws `OperatingFailure`. */
+/**
+ * Reads the index of the last log entry that the database includes. Returns 0 if the database is missing or empty, or a
+ * state copy into it is unfinished. Throws `OperatingFailure` if it cannot be read.
+ */
 export function storedIndex(dir: string): number {
   const file = storeFile(dir);
   if (!statSync(file, { throwIfNoEntry: false })?.size) return 0;
@@ -17,7 +20,8 @@ export function storedIndex(dir: string): number {
       database.close();
     }
   } catch (error) {
-    // A newer version may have other tables, so a missing one does not count as damage.
+    // A missing table does not count as damage here, because a newer version of Bazaar may have written the file with
+    // other tables.
     throw readFailure(file, error, false);
   }
 }

@@ -1,7 +1,10 @@
-/** What the store and its threads send each other. */
+/** The messages between the SQLite store and its worker threads. */
 import type { FailureCode } from "../../../lib/failure.ts";
 
-/** The number of a state's items, and of the rows in its other declared tables. `otherRows` may be too high. */
+/**
+ * The size of a market's state: its number of items, and the number of rows in its other tables. `otherRows` may be an
+ * overestimate.
+ */
 export interface StateSize {
   readonly items: number;
   readonly otherRows: number;
@@ -13,7 +16,7 @@ export interface Call {
   readonly args: readonly unknown[];
 }
 
-/** Messages from a thread. Nothing follows `failed`. */
+/** The messages that a worker thread sends to the store. After `failed`, the thread sends nothing more. */
 export type ThreadReport =
   | { readonly kind: "result"; readonly id: number; readonly result: unknown }
   /** One call has failed, and the thread keeps running. */

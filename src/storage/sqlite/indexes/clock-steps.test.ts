@@ -15,7 +15,7 @@ afterEach(() => scratch.end());
 const [start, hour, year] = [1_700_000_000_000, 3_600_000, 365 * 86_400_000];
 const errorAt = (entry: number): number => [0, 0, year, 0, -year, 0, -hour, 0][Math.floor(entry / 25)] ?? 0;
 
-test("orders are found by time despite backward clock steps, including orders that an older version wrote", async () => {
+test("a search by time finds all orders after the clock was set back, even in a file without the clock_steps table", async () => {
   const store = await scratch.open();
   const entries = sampleRows();
   const times: number[] = [];

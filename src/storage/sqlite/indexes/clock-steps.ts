@@ -1,7 +1,8 @@
 /**
- * Finds the orders of a period. Order times ascend with order numbers, so a binary search finds them, except where a
- * leader's clock was set back. The table `clock_steps` lists the first order after each such step, and the stretches
- * between them are searched one by one. A surplus row only splits a stretch.
+ * Finds the orders of a period of time. Order times ascend with order numbers, so a binary search finds them, except
+ * where a leader's clock was set back. The table `clock_steps` lists the first order after each such backward step, and
+ * each run of orders between two steps is searched separately. An unnecessary row in that table is harmless: it only
+ * splits a run in two.
  */
 
 import type Database from "better-sqlite3";
@@ -34,7 +35,10 @@ export function clockStepWriter(database: Database.Database): RowWriter<OrderRow
   };
 }
 
-/** Records the clock's backward steps among orders that a program without this table has written. Reads all orders. */
+/**
+ * Fills `clock_steps` for orders that were written by an older program, which did not maintain that table. This scans
+ * all orders.
+ */
 export function indexEarlierSteps(database: Database.Database): void {
   database.exec(
     `INSERT OR IGNORE INTO clock_steps SELECT later.number FROM orders
@@ -49,11 +53,12 @@ interface NumberRange {
 }
 
 /**
- * Returns a function that yields ranges of order numbers, newest first, one for each stretch between steps of the
- * clock. Together they cover all orders of the period.
+ * Returns a function that yields ranges of order numbers, newest first, which together contain all orders of a filter's
+ * period. There is one range for each run of orders between two backward steps of the clock.
  */
 export function periodRanges(database: Database.Database): (filter: OrderFilter) => Iterable<NumberRange> {
-  // A skipped number has the time of the order before it, because the one after it may begin another stretch.
+  // For an order number that a restore skipped, use the time of the preceding order. The following order may come after
+  // a backward step of the clock.
   const timeOf = database
     .prepare("SELECT at FROM orders WHERE number <= +? ORDER BY number DESC LIMIT 1")
     .pluck();

@@ -30,7 +30,7 @@ async function assertFound(store: Store): Promise<void> {
 }
 
 for (const rules of byDepth([4], [1, 4])) {
-  test(`orders are found under any spelling of the customer, including orders that an older version wrote under rules ${rules}`, async () => {
+  test(`a customer's orders are found under any spelling of their email address, even in an older file (rules version ${rules})`, async () => {
     const store = await scratch.open();
     const orders = customers.map((customer, i) => ({
       ...order(underKey(i), "buy", named("Rope", 1)),

@@ -1,7 +1,7 @@
 /**
- * Finds a customer's orders in every spelling. The index of orders has each customer as sent, which for most orders is
- * the normalised customer key (market/values/customer-key.ts). The table `customer_spellings` lists the remaining
- * orders under the hash of the key.
+ * Finds a customer's orders however the customer was spelled. The index of orders has each customer exactly as the
+ * client sent it, which usually equals the normalised form (market/values/customer-key.ts). The table
+ * `customer_spellings` lists the other orders, under the hash of the normalised form.
  */
 import type Database from "better-sqlite3";
 import { customerKey } from "../../../market/values/customer-key.ts";
@@ -9,7 +9,7 @@ import { hashOfText } from "./order-runs.ts";
 
 const insertSpellingSql = "INSERT OR IGNORE INTO customer_spellings";
 
-/** The hash of the customer's normalised key, or `null` if the customer is already spelled like that key. */
+/** The hash of the customer's normalised form, or `null` if the customer is already spelled that way. */
 function keyHashIfVariant(customer: string): number | null {
   const key = customerKey(customer);
   return key === customer ? null : hashOfText("customer", key);
@@ -23,16 +23,19 @@ export function spellingWriter(database: Database.Database): (customer: string, 
   };
 }
 
-/** Returns a function that removes the spelling of an order's customer when the customer is erased. */
+/** Returns a function that deletes an order's row from `customer_spellings`. It is used when the customer is erased. */
 export function spellingRemover(database: Database.Database): (customer: string, order: number) => void {
   const remove = database.prepare("DELETE FROM customer_spellings WHERE hash = +? AND number = +?");
   return (customer, order) => remove.run(keyHashIfVariant(customer), order);
 }
 
-/** Adds the orders that a program without this table has written. Reads all orders. */
+/**
+ * Fills `customer_spellings` for orders that were written by an older program, which did not maintain that table. This
+ * scans all orders.
+ */
 export function indexEarlierSpellings(database: Database.Database): void {
   database.function("hash_if_misspelled", (customer) => keyHashIfVariant(String(customer)));
-  // IGNORE also skips the rows with NULL.
+  // `INSERT OR IGNORE` also skips the orders whose hash is NULL, because their customer is already in normalised form.
   database.exec(
     `${insertSpellingSql} SELECT hash_if_misspelled(customer), number FROM orders WHERE customer IS NOT NULL`,
   );

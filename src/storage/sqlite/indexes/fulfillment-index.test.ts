@@ -67,13 +67,13 @@ async function assertLikeModel(store: Store, entryCount: number): Promise<void> 
   assert.deepEqual(await store.revenue(bounds), await model.revenue(bounds));
 }
 
-test("fulfilment lists and reports reflect every change, including changes that are still buffered", async () => {
+test("order lists filtered by fulfilment state, and revenue reports, include changes that are not yet written to SQLite", async () => {
   const store = await scratch.open();
   await assertLikeModel(append(store, 0, 300), 300);
   await assertLikeModel(append(store, 300, 600), 600);
 });
 
-test("fulfilment lists and reports are correct after a state copy that switched to an older source", async () => {
+test("order lists by fulfilment state, and revenue reports, are correct after a state copy switches to an older snapshot midway", async () => {
   const store = await scratch.open();
   const snapshotAt = (count: number) => append(openMemoryStore(), 0, count).openSnapshot();
   const [newer, copy] = [await snapshotAt(600), await store.beginCopy()];
@@ -83,7 +83,7 @@ test("fulfilment lists and reports are correct after a state copy that switched 
   await assertLikeModel(append(store, 300, 600), 600);
 });
 
-test("a list by fulfilment searches its indexes instead of the orders", (t) => {
+test("listing orders by fulfilment state uses covering indexes, and does not scan the orders table", (t) => {
   const statements: string[] = [];
   const database = new Database(":memory:", { verbose: (sql) => statements.push(String(sql)) }).exec(
     allTables,

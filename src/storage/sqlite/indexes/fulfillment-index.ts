@@ -1,7 +1,7 @@
 /**
- * Finds orders by their state of fulfilment. `order_fulfillment` has a row for each order that ships, derived from all
- * rows of the file. `changed` is the position of the order's last change: a reader of an earlier position cannot rely on
- * that row's state, and examines the order itself.
+ * An index of orders by their state of fulfilment. The table `order_fulfillment` has one row for each order that
+ * requires shipping, with its newest state in this file. The column `changed` is the position of the order's last
+ * change. A query as of an earlier position cannot rely on such a row, and must examine the order itself.
  */
 import type Database from "better-sqlite3";
 import type { OrderNumber } from "../../../lib/units.ts";
@@ -14,9 +14,9 @@ import { inChunks, mergeDescending, numbersPerChunk } from "./order-finder.ts";
 
 export interface FulfillmentWriter {
   add(order: OrderRow): void;
-  /** Notes that the order has changed. */
+  /** Marks an order as changed, so that `end` recomputes its state of fulfilment. */
   touch(number: number): void;
-  /** Updates the changed orders. Call it after their rows are written, in the same transaction. */
+  /** Updates the index rows of all changed orders. Call it after the changes are written, in the same transaction. */
   end(): void;
 }
 
@@ -38,7 +38,8 @@ export function fulfillmentWriter(database: Database.Database): FulfillmentWrite
     if (row === undefined) return;
     const state = withChanges(stateFromColumns(row));
     const steps = [...(state.returns ?? []), ...(state.events ?? [])];
-    // An unknown line can only come from a damaged state copy, which the hash check rejects later.
+    // Skip an order whose return or event names a line that it does not have. That can only come from a damaged state
+    // copy, which the hash check rejects later.
     if (
       steps.some((step) => "lines" in step && step.lines.some(({ line }) => line >= state.order.lines.length))
     )
@@ -66,7 +67,7 @@ export function fulfillmentWriter(database: Database.Database): FulfillmentWrite
 
 const changedAfter = "SELECT number FROM order_fulfillment WHERE changed > +?";
 
-/** Updates the index after the rows beyond these bounds were removed. */
+/** Brings the fulfilment index up to date after the orders and changes beyond these bounds were deleted. */
 export function trimFulfillments(database: Database.Database, { nextOrder, position }: StateBounds): void {
   database.prepare("DELETE FROM order_fulfillment WHERE number >= +?").run(nextOrder);
   const writer = fulfillmentWriter(database);
@@ -75,7 +76,10 @@ export function trimFulfillments(database: Database.Database, { nextOrder, posit
   writer.end();
 }
 
-/** The orders above `after` that may have had one of the states at the position `asOf`. Use it within one transaction. */
+/**
+ * Returns a function that lists the orders with numbers above `after` that may have been in one of the fulfilment
+ * `states` at position `asOf`. Use it within one transaction.
+ */
 export function fulfillmentFinder(
   database: Database.Database,
 ): (states: readonly FulfillmentState[], after: number, asOf?: number) => NumbersBelow {
@@ -85,7 +89,7 @@ export function fulfillmentFinder(
     )
     .pluck();
   const inState = inChunks<FulfillmentState>((...values) => select.all(...values) as OrderNumber[]);
-  // The plus signs keep SQLite from walking all orders by number.
+  // Writing `+number` stops SQLite from using the primary key here, with which it would scan all orders.
   const changed = database
     .prepare(
       `${changedAfter} AND +number > +? AND +number < +? ORDER BY +number DESC LIMIT ${numbersPerChunk}`,

@@ -3,7 +3,10 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { intersectDescending, type NumbersBelow } from "./intersect-descending.ts";
 
-/** The numbers below `before`, descending. Counts the numbers read. */
+/**
+ * Makes a descending list from `numbers`, for `intersectDescending`. Each number that is read from it increments
+ * `looked.count`.
+ */
 function listOf(numbers: readonly number[], looked = { count: 0 }): NumbersBelow {
   const sorted = [...new Set(numbers)].sort((a, b) => b - a);
   return function* (before): Generator<number, void> {
@@ -16,7 +19,7 @@ function listOf(numbers: readonly number[], looked = { count: 0 }): NumbersBelow
   };
 }
 
-test("finds exactly the numbers that all lists contain, descending, and can resume anywhere", () => {
+test("intersectDescending yields exactly the numbers common to all lists, in descending order, and can be resumed after any of them", () => {
   const numbers = fc.array(fc.nat(300), { maxLength: 400 });
   fc.assert(
     fc.property(
@@ -48,7 +51,7 @@ test("finds exactly the numbers that all lists contain, descending, and can resu
   );
 });
 
-test("reads about as many numbers as the shortest list has, however long the others are", () => {
+test("intersectDescending skips most of a long list when it is intersected with a short one", () => {
   const looked = { count: 0 };
   const long = listOf(
     Array.from({ length: 100_000 }, (_, n) => n),

@@ -4,11 +4,15 @@
  */
 
 /**
- * The numbers below `before`, descending. Starting a new iteration costs as much as reading some dozens of numbers.
+ * A descending list of numbers: a function that iterates over those below `before`. Starting a new iteration costs as
+ * much as reading some dozens of numbers.
  */
 export type NumbersBelow = (before: number) => Iterable<number>;
 
-/** After this many skipped numbers, the list is restarted at the target instead. */
+/**
+ * How many numbers a cursor skips one by one. After that, it restarts its list directly at the number that it is
+ * looking for.
+ */
 const skippedMax = 50;
 
 class ListCursor {
@@ -21,7 +25,10 @@ class ListCursor {
     this.#numbers = below(before)[Symbol.iterator]();
   }
 
-  /** The first number that is at most `most`; undefined if there is none. */
+  /**
+   * Advances to the first number in the list that is at most `most`, and returns it. Returns `undefined` if there is
+   * none.
+   */
   downTo(most: number): number | undefined {
     for (let passed = 0; this.#at > most; passed++) {
       if (passed === skippedMax) this.#numbers = this.#below(most + 1)[Symbol.iterator]();
@@ -33,14 +40,17 @@ class ListCursor {
   }
 }
 
-/** The progress of the search: all numbers above `number` are done. */
+/** One step of an intersection. All numbers above `number` have been examined. */
 export interface Step {
   readonly number: number;
   /** Whether all lists contain the number. */
   readonly common: boolean;
 }
 
-/** `lists` must not be empty. The caller may stop at any step, and later resume below the last number it received. */
+/**
+ * Intersects the descending `lists`, of which there must be at least one. The caller may stop at any step, and later
+ * resume by passing the last number that it received as `before`.
+ */
 export function* intersectDescending(
   lists: readonly NumbersBelow[],
   before: number,

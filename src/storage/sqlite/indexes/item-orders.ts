@@ -1,7 +1,7 @@
 /**
- * The older index from items to orders. Each row of `item_orders` has up to 400 ascending order numbers of one
- * item. A transaction adds rows and never changes existing ones. The rows of one item do not overlap, so they can
- * be read from the newest down without sorting.
+ * The index from items to orders in older file formats. Each row of `item_orders` has up to 400 ascending order numbers
+ * of one item. A transaction adds rows and never changes existing ones. The rows of one item do not overlap, so they
+ * can be read from the newest down without sorting.
  */
 
 import type Database from "better-sqlite3";
@@ -9,7 +9,10 @@ import type { ItemId, OrderNumber } from "../../../lib/units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import type { RowWriter } from "../tables/bulk-insert.ts";
 
-/** One to three rows serve a page of the API, and a row takes about one page of the file. */
+/**
+ * The most order numbers in one row of `item_orders`. At this size, a row takes about one SQLite page, and one to three
+ * rows fill a page of API results.
+ */
 const runLength = 400;
 
 /** Writes rows of `item_orders`. Orders must be added in ascending order of their numbers. */
@@ -36,7 +39,9 @@ export function itemOrdersWriter(database: Database.Database): RowWriter<OrderRo
   };
 }
 
-/** The item's order numbers above `after` and below `before`, newest first. */
+/**
+ * Returns a function that yields an item's order numbers between `after` and `before` (both exclusive), newest first.
+ */
 export function itemOrdersReader(
   database: Database.Database,
 ): (item: number, after: number, before: number) => Iterable<OrderNumber> {
@@ -59,7 +64,10 @@ export function itemOrdersReader(
   };
 }
 
-/** Remove all orders from `from` on. Reads the whole table, which is acceptable because it is rarely needed. */
+/**
+ * Returns a function that removes all orders numbered `from` or higher from `item_orders`. It scans the whole table,
+ * which is acceptable because it is rarely needed.
+ */
 export function itemOrdersTrimmer(database: Database.Database): (from: number) => void {
   const remove = database.prepare("DELETE FROM item_orders WHERE first >= +?");
   // With `max()`, SQLite takes the other columns from the row that has the maximum.

@@ -1,11 +1,11 @@
 /**
  * Detects that an idempotency key is new without reading the database. Almost every key is new, and a query to the
- * reader's thread costs more than deciding the order.
+ * reader thread costs more than processing the order.
  *
- * This is a Bloom filter with all bits of a key in one block of 64 (Putze et al., 2007). Keys are hashes already, so
- * their words choose the block and the bits. When the filter is full, one of four times the size is added (Almeida et
- * al., 2007). A key takes 4 bytes, and about one new key in a thousand is taken for a known one. The last size holds
- * 17 million keys. Beyond them memory stays at 85 MiB, and more and more new keys are looked up.
+ * This is a Bloom filter that keeps all bits of a key in one 64-bit block (Putze et al., 2007). Keys are hashes
+ * already, so their words choose the block and the bits. When the filter is full, another of four times the size is
+ * added (Almeida et al., 2007). A key takes 4 bytes, and about one new key in a thousand is a false positive. The
+ * largest filter holds 17 million keys. Beyond that, memory stays at 85 MiB, and false positives become more frequent.
  */
 import type { Hash128 } from "../../../lib/hash128.ts";
 
@@ -15,12 +15,15 @@ import type { Hash128 } from "../../../lib/hash128.ts";
  */
 const filterSizesInWords = { first: 2 ** 18, most: 2 ** 24 } as const;
 
-/** Selects three of a word's 32 bits. A shift uses only the lowest five bits of its count. */
+/**
+ * Derives a mask with up to three bits set from the lowest 15 bits of a hash word. No masking is needed, because a
+ * shift uses only the lowest five bits of its count.
+ */
 const bitsOf = (word: number): number => (1 << word) | (1 << (word >>> 5)) | (1 << (word >>> 10));
 
 export class KeyFilter {
   readonly #filters: Int32Array[] = [];
-  /** How many more keys the last filter takes. */
+  /** How many more keys fit into the newest Bloom filter. */
   #room = 0;
 
   /** False only if the key was never added. */

@@ -1,20 +1,26 @@
 /**
- * Tracks which idempotency keys a store may have. The store adds each key that is appended. The keys in the file are
- * read in the background, starting at `load` or at the first lookup. Until that is done, any key may be known. Expired
- * keys are read too, because the store returns their answers.
+ * Tracks which idempotency keys a store may have. The store adds each key that is appended. The keys that are already
+ * in the database are loaded in the background, starting at `load` or at the first lookup. Until they are loaded, every
+ * key counts as possibly stored. Expired keys are loaded too, because the store still returns their replies.
  */
 import { OperatingFailure } from "../../../lib/failure.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { hashFromBlob } from "../tables/columns.ts";
 import { KeyFilter } from "./key-filter.ts";
 
-/** Some keys of the file, 16 bytes each as in the table, and the position of the last one. */
+/**
+ * A batch of idempotency keys from the database, concatenated at 16 bytes each, and the position at which the last one
+ * was stored.
+ */
 export interface StoredKeys {
   readonly keys: Uint8Array;
   readonly last: number;
 }
 
-/** The next keys after the position; `undefined` if there are none. */
+/**
+ * Reads the next batch of idempotency keys stored after the position `after`. Resolves to `undefined` if there are
+ * none.
+ */
 type ReadKeys = (after: number) => Promise<StoredKeys | undefined>;
 
 export class KnownKeys {

@@ -16,7 +16,7 @@ const order = (number: number): OrderRow => ({
   position: position(number + 1),
   side: "buy",
   shape: "lines",
-  // Every order has two lines of item 1.
+  // Give every order two lines of item 1, to check that the index still lists the order only once.
   lines: [1, 2 + (number % 3), 1].map((id) => ({
     id: itemId(id),
     name: `${id}`,
@@ -29,7 +29,7 @@ const order = (number: number): OrderRow => ({
   at: 0,
 });
 
-/** With these limits, one merge is spread over several groups of orders. */
+/** Merge limits that are so low that one merge is spread over several transactions. */
 const slow = { fanIn: 3, movedPerEntry: 4, movedMin: 10 };
 
 class Runs {
@@ -43,7 +43,7 @@ class Runs {
     this.#writer = runWriter(this.database, slow);
   }
 
-  /** Discards the writer's memory, as a restart or a failed transaction does. */
+  /** Replaces the index writer, which loses its merges in progress, as a restart or a failed transaction does. */
   forget(): void {
     this.#writer = runWriter(this.database, slow);
   }
@@ -60,7 +60,7 @@ class Runs {
     this.next = from;
   }
 
-  /** Every order is found exactly once by each of its values. */
+  /** Asserts that the index finds every order exactly once by its item, its customer and its reference. */
   check(): void {
     const finder = orderFinder(this.database);
     const below = (step: number, first: number): number[] => {
@@ -79,8 +79,8 @@ class Runs {
   }
 }
 
-describe("merged runs of the order index", () => {
-  it("contain every order once at any time, and remain few", () => {
+describe("merging the sorted runs of the order index", () => {
+  it("while index runs are merged, every order stays findable exactly once, and the number of runs stays small", () => {
     const runs = new Runs();
     let underWay = 0;
     for (let group = 0; group < 400; group++) {
@@ -90,12 +90,13 @@ describe("merged runs of the order index", () => {
     }
     runs.check();
     assert.ok(underWay > 0, "some merges took several groups");
-    // The bound allows for five levels with two runs each, plus the runs added to each level during a merge.
+    // The limit of 20 runs allows for five levels with two runs each, plus the runs that are added to each level during
+    // a merge.
     assert.ok(runs.count("live = 1") <= 20, `${runs.count("live = 1")} runs`);
     assert.ok(runs.count("level >= 4") > 0);
   });
 
-  it("contain every order once when merges are interrupted, and their remains are deleted", () => {
+  it("interrupted merges of index runs lose and duplicate no order, and their unfinished runs are deleted", () => {
     const runs = new Runs();
     for (let group = 0; group < 200; group++) {
       runs.add(10);
@@ -109,7 +110,7 @@ describe("merged runs of the order index", () => {
     assert.equal(runs.database.prepare(orphans).pluck().get(), 0);
   });
 
-  it("contain every order once after some were removed and added again", () => {
+  it("the index finds every order exactly once after the newest orders were removed and added again", () => {
     const runs = new Runs();
     for (let round = 0; round < 12; round++) {
       for (let group = 0; group < 15; group++) runs.add(11);

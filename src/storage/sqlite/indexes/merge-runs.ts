@@ -1,13 +1,14 @@
 /**
- * Merges runs, so that their number stays small however many orders there are. When a level has eight runs, they
- * are merged into one run of the next level. So there are rarely more than seven runs per level, and eight levels
- * suffice for sixteen million groups.
+ * Merges the sorted runs of the order index (order-runs.ts), so that their number stays small however many orders there
+ * are. Each write transaction adds one run at level 0. When a level has eight runs, they are merged into one run of the
+ * next level. So there are rarely more than seven runs per level, and eight levels suffice for sixteen million
+ * transactions.
  *
- * Each group of orders does a bounded share of the merging, within its own transaction. So there is no background
- * work, and no transaction takes much longer than the others. During a merge, orders are still found in the input
- * runs. One transaction then replaces them by the merged run, and their blocks are deleted gradually. The progress
- * of a merge is kept only in memory. After a restart or a failed transaction, the unfinished run is not live and is
- * deleted like the others.
+ * Each transaction that adds orders also does a bounded share of the merging. So there is no background work, and no
+ * transaction takes much longer than the others. During a merge, orders are still found in the input runs. One
+ * transaction then replaces them by the merged run, and their blocks are deleted gradually. The progress of a merge is
+ * kept only in memory. After a restart or a failed transaction, the unfinished run is not live, and is deleted like a
+ * replaced run.
  *
  * A search looks into each run: about twenty at five million orders, or fifty if the orders came one at a time.
  */
@@ -28,33 +29,37 @@ export interface MergeLimits {
   /** The number of runs of one level that are merged into a run of the next. */
   readonly fanIn: number;
   /**
-   * How many entries a group moves for each entry that it adds. An entry is moved once per level, so merging keeps
-   * up with this many levels.
+   * How many index entries a transaction merges for each entry that it adds. An entry is merged once per level, so
+   * merging can keep up with this many levels.
    */
   readonly movedPerEntry: number;
-  /** The minimum number of entries to move, so that small groups make progress too. */
+  /** The minimum number of index entries that a transaction merges, so that small transactions make progress too. */
   readonly movedMin: number;
 }
 
 const mergeLimits: MergeLimits = { fanIn: 8, movedPerEntry: 8, movedMin: 4_000 };
 
 /**
- * The minimum number of blocks that a group deletes. For large groups, more are deleted than merging leaves behind.
+ * The minimum number of obsolete index blocks that a transaction deletes. A large transaction deletes more, so that
+ * deletion keeps ahead of merging.
  */
 const deletedBlocksMin = 40;
 
-/** Returns the entries of the first block that begins after the given entry. */
+/** Reads a run's next block: the first one whose first entry sorts after the given hash and place. */
 type NextBlock = (after: readonly [hash: number, place: number]) => Uint8Array | undefined;
 
-/** A cursor over an input run, ascending. */
+/** Iterates in ascending order over the entries of one run that is being merged. */
 class RunCursor {
   readonly run: Run;
   readonly #nextBlock: NextBlock;
-  /** The offset from places in this run to places in the merged run. */
+  /** What to add to an entry's place (its order's offset in the run) to get its place in the merged run. */
   readonly #shift: number;
   #block = viewOf(new Uint8Array());
   #at = 0;
-  /** The current entry, with its place in the merged run. The hash is infinite at the end. */
+  /**
+   * The hash of the current entry, or infinity after the last entry. `place` is the offset of the entry's order in the
+   * merged run.
+   */
   hash = -1;
   place = -1;
 
@@ -89,14 +94,14 @@ class RunCursor {
 }
 
 interface Merge {
-  /** The merged run. */
+  /** The id of the run that this merge produces. */
   readonly id: number;
   readonly inputs: readonly RunCursor[];
 }
 
 /**
- * Returns a function that continues the merging. Call it in a transaction, with the number of entries that the
- * transaction added.
+ * Returns a function that does the next share of merging index runs. Call it inside a transaction, with the number of
+ * index entries that the transaction has added.
  */
 export function runMerger(
   database: Database.Database,
@@ -142,7 +147,8 @@ export function runMerger(
     for (const level of [...byLevel.keys()].sort((a, b) => a - b)) {
       const runs = (byLevel.get(level) ?? []).slice(0, fanIn);
       let merge = merges.get(level);
-      // A state copy into this store may have removed orders since the merge began.
+      // Abandon the merge if its input runs have changed. That happens when a state copy into this store removes
+      // orders.
       if (merge !== undefined && !hasInputs(merge, runs)) merges.delete(level);
       merge = merges.get(level);
       if (left <= 0 || runs.length < fanIn) continue;
@@ -166,7 +172,10 @@ const hasInputs = ({ inputs }: Merge, runs: readonly Run[]): boolean =>
   inputs.length === runs.length &&
   inputs.every(({ run }, i) => run.id === runs[i]?.id && run.next === runs[i]?.next);
 
-/** Move up to `count` entries and return how many were moved. Fewer means that the merge is complete. */
+/**
+ * Copies up to `count` entries from the input runs into the merged run, and returns how many it copied. A result below
+ * `count` means that the merge is complete.
+ */
 function moveEntries(
   { id, inputs }: Merge,
   count: number,
@@ -174,7 +183,7 @@ function moveEntries(
 ): number {
   for (let moved = 0; moved < count; ) {
     let least: RunCursor | undefined;
-    // For equal hashes the oldest run comes first, so that places ascend.
+    // Among equal hashes, take the entry of the oldest run first, so that order numbers ascend in the merged run.
     for (const input of inputs) if (input.hash < (least?.hash ?? Number.POSITIVE_INFINITY)) least = input;
     if (least === undefined) return moved;
     const { hash } = least;
@@ -186,7 +195,10 @@ function moveEntries(
   return count;
 }
 
-/** Deletes blocks of runs that are neither live nor being written. */
+/**
+ * Returns a function that deletes up to `blocks` blocks of obsolete runs: those that are neither searched nor being
+ * written by a merge.
+ */
 function blockRemover(database: Database.Database): (blocks: number, written: ReadonlySet<number>) => void {
   const dead = database.prepare("SELECT id FROM order_runs WHERE live = 0 ORDER BY id").pluck();
   const removeBlocks = database.prepare(

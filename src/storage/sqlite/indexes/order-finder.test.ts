@@ -14,7 +14,7 @@ import { openForReading } from "../file/database.ts";
 import { Scratch } from "../scratch.test-support.ts";
 import { orderFinder } from "./order-finder.ts";
 
-/** The sample market before it adopts newer rules. */
+/** Yields the sample entries with rules version 1, so that the database file stays in its first format. */
 function* underFirstRules(entries: Iterator<RowChanges, never>): Generator<RowChanges, never> {
   for (;;) {
     const { value } = entries.next();
@@ -27,7 +27,9 @@ describe("the order finder", () => {
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
 
-  /** The file returns the same orders as the model, from any number on. */
+  /**
+   * Asserts that the SQLite indexes find the same orders as the in-memory `model`, for several ranges of order numbers.
+   */
   async function findsAllOf(model: Store): Promise<void> {
     const orders = (await findOrders(model, { limit: 100_000 })).map(({ order }) => order);
     const database = openForReading(scratch.file);
@@ -67,7 +69,7 @@ describe("the order finder", () => {
     return format;
   }
 
-  it("finds all orders of an item, a customer or a reference, newest first, from any number on", async () => {
+  it("the order finder returns all orders of an item, customer or reference within a range of numbers, newest first", async () => {
     const [store, model] = [await scratch.open(), openMemoryStore()];
     appendRange(sampleRows(), 0, 300, [store, model]);
     await store.flush();
@@ -75,7 +77,7 @@ describe("the order finder", () => {
   });
 
   longTest(
-    "finds orders in a file of the first format, also while the file is being upgraded to the newest",
+    "orders are found in a database of format 3, both before and after it is upgraded to the newest format",
     async () => {
       const [store, model] = [await scratch.open(), openMemoryStore()];
       const entries = sampleRows();
@@ -98,43 +100,49 @@ describe("the order finder", () => {
     },
   );
 
-  longTest("finds orders in a file of the format before the newest", async () => {
-    const model = openMemoryStore();
-    const entries = sampleRows();
-    let store = await scratch.open();
-    appendRange(underFirstRules(entries), 0, 100, [store, model]);
-    await store.close();
-    const database = new Database(scratch.file);
-    database.exec(
-      "DROP TABLE order_runs; DROP TABLE order_blocks; DROP VIEW customer_orders; DROP VIEW reference_orders",
-    );
-    database.exec("INSERT INTO rules VALUES (1, 2, 0); PRAGMA user_version = 4");
-    database.close();
-    store = await scratch.open();
-    assert.equal(formatOf(), 4);
-    await findsAllOf(model);
-    appendRange(entries, 100, 200, [store, model]);
-    await store.flush();
-    assert.equal(formatOf(), 5);
-    await findsAllOf(model);
-    assert.deepEqual((await store.digest()).problems, []);
-  });
-
-  longTest("finds copied orders, whatever the file contained before", async () => {
-    for (const had of [0, 40]) {
-      await scratch.end();
-      scratch.begin();
-      const [store, source] = [await scratch.open(), openMemoryStore()];
+  longTest(
+    "orders are found in a database of format 4, both before and after it is upgraded to format 5",
+    async () => {
+      const model = openMemoryStore();
       const entries = sampleRows();
-      if (had > 0) appendRange(underFirstRules(entries), 0, had, [store, source]);
+      let store = await scratch.open();
+      appendRange(underFirstRules(entries), 0, 100, [store, model]);
+      await store.close();
+      const database = new Database(scratch.file);
+      database.exec(
+        "DROP TABLE order_runs; DROP TABLE order_blocks; DROP VIEW customer_orders; DROP VIEW reference_orders",
+      );
+      database.exec("INSERT INTO rules VALUES (1, 2, 0); PRAGMA user_version = 4");
+      database.close();
+      store = await scratch.open();
+      assert.equal(formatOf(), 4);
+      await findsAllOf(model);
+      appendRange(entries, 100, 200, [store, model]);
       await store.flush();
-      appendRange(entries, had, 200, [source]);
-      await copyAll(await source.openSnapshot(), await store.beginCopy());
       assert.equal(formatOf(), 5);
-      await findsAllOf(source);
-      appendRange(entries, 200, 300, [store, source]);
-      await store.flush();
-      await findsAllOf(source);
-    }
-  });
+      await findsAllOf(model);
+      assert.deepEqual((await store.digest()).problems, []);
+    },
+  );
+
+  longTest(
+    "orders received in a state copy are indexed, whether the database was empty or had orders in the first format",
+    async () => {
+      for (const had of [0, 40]) {
+        await scratch.end();
+        scratch.begin();
+        const [store, source] = [await scratch.open(), openMemoryStore()];
+        const entries = sampleRows();
+        if (had > 0) appendRange(underFirstRules(entries), 0, had, [store, source]);
+        await store.flush();
+        appendRange(entries, had, 200, [source]);
+        await copyAll(await source.openSnapshot(), await store.beginCopy());
+        assert.equal(formatOf(), 5);
+        await findsAllOf(source);
+        appendRange(entries, 200, 300, [store, source]);
+        await store.flush();
+        await findsAllOf(source);
+      }
+    },
+  );
 });

@@ -20,7 +20,7 @@ import {
   viewOf,
 } from "./order-runs.ts";
 
-/** The orders of `value` above `after` and below `before`. */
+/** Finds the orders that match `value` and have numbers between `after` and `before` (both exclusive), newest first. */
 export type FindOrders<Value> = (value: Value, after: number, before: number) => Iterable<OrderNumber>;
 
 export interface OrderFinder {
@@ -29,7 +29,7 @@ export interface OrderFinder {
   readonly ofReference: FindOrders<string>;
 }
 
-/** Numbers read at a time: about a page of the API. */
+/** How many order numbers are read from an index at a time: about one page of API results. */
 export const numbersPerChunk = 100;
 
 type Chunk<Value> = (value: Value, after: number, before: number) => OrderNumber[];
@@ -43,7 +43,7 @@ export function orderFinder(database: Database.Database): OrderFinder {
         yield number;
         next = number;
       }
-      // All orders outside the runs are older than those in them.
+      // Continue in the legacy index tables, whose orders are all older than those in the runs.
       yield* earlier(value, after, next);
     };
   const spelledAs = finder((text) => hashOfText("customer", text), earlierOrders(database, "customer"));
@@ -70,7 +70,10 @@ export function inChunks<Value>(read: Chunk<Value>): FindOrders<Value> {
   };
 }
 
-/** Finds orders that are in the older indexes instead of the runs (see sql-schema.ts). */
+/**
+ * Finds orders by customer or reference in the legacy index tables, which cover the orders from before the file's
+ * format was upgraded (see sql-schema.ts).
+ */
 function earlierOrders(database: Database.Database, column: "customer" | "reference"): FindOrders<string> {
   const select = database
     .prepare(
@@ -82,8 +85,8 @@ function earlierOrders(database: Database.Database, column: "customer" | "refere
 }
 
 /**
- * Finds a customer's orders under other spellings (customer-spellings.ts). The join skips orders that an abandoned copy
- * had added.
+ * Finds the orders in which the customer is not spelled in normalised form (customer-spellings.ts). The join with
+ * `orders` skips leftover rows of orders that an abandoned state copy had added.
  */
 function otherSpellings(database: Database.Database): FindOrders<string> {
   const select = database
@@ -97,7 +100,7 @@ function otherSpellings(database: Database.Database): FindOrders<string> {
   );
 }
 
-/** The numbers of two descending lists, each once. */
+/** Merges two descending lists of order numbers into one, without duplicates. */
 export function* mergeDescending(a: Iterable<OrderNumber>, b: Iterable<OrderNumber>): Iterable<OrderNumber> {
   const others = b[Symbol.iterator]();
   let other = others.next();
@@ -109,7 +112,10 @@ export function* mergeDescending(a: Iterable<OrderNumber>, b: Iterable<OrderNumb
   for (; other.done !== true; other = others.next()) yield other.value;
 }
 
-/** Each chunk is read in one transaction, because runs may be merged between chunks. */
+/**
+ * Returns a function that reads one chunk of order numbers for a hash from the index runs. It uses one transaction per
+ * chunk, because runs may be merged between chunks.
+ */
 function runsReader(database: Database.Database): Chunk<number> {
   const live = liveRuns(database);
   const walk = runWalker(database);

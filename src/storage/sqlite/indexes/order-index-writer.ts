@@ -1,4 +1,7 @@
-/** Writes the index entries of new orders: runs in a file of the newest format, `item_orders` in an older one. */
+/**
+ * Writes the index entries of new orders. In a file of the newest format they go into sorted runs (order-runs.ts); in
+ * an older file, into the table `item_orders`.
+ */
 
 import type Database from "better-sqlite3";
 import type { OrderRow } from "../../../market/tables/rows.ts";
@@ -11,13 +14,17 @@ import { runWriter } from "./run-writer.ts";
 
 /** Indexes orders, which must be added in ascending order of their numbers. */
 export interface OrderIndexWriter extends RowWriter<OrderRow> {
-  /** Upgrade the file to the newest format. Call it in a transaction, between two groups. */
+  /**
+   * Upgrades the database file to the newest format. Call it inside a transaction, while no added orders are waiting
+   * for `end`.
+   */
   upgradeFile(): void;
 }
 
 export function orderIndexWriter(database: Database.Database): OrderIndexWriter {
   let runs = isNewestFormat(database) ? runWriter(database) : undefined;
-  // In older formats SQLite maintains the indexes of customers and references.
+  // In older formats only the item index is written here, because SQLite itself maintains the indexes of customers and
+  // references.
   const items = itemOrdersWriter(database);
   const addSpelling = spellingWriter(database);
   const steps = clockStepWriter(database);

@@ -14,17 +14,20 @@ import type { OrderRow } from "../../../market/tables/rows.ts";
 
 export interface Run {
   readonly id: number;
-  /** How often the entries were merged. */
+  /** The run's merge level: how many times its entries have been merged. */
   readonly level: number;
   /**
-   * The run covers the orders from `first` up to, but not including, `next`. An entry stores its order's *place*,
-   * which is relative to `first`.
+   * The run covers the orders numbered from `first` up to, but not including, `next`. An entry stores its order's
+   * *place*: the order number minus `first`.
    */
   readonly first: number;
   readonly next: number;
 }
 
-/** The runs that are searched, oldest first. Together they cover consecutive orders. */
+/**
+ * Returns a function that lists the *live* runs, which are those that searches use, oldest first. Together they cover
+ * consecutive orders.
+ */
 export function liveRuns(database: Database.Database): () => readonly Run[] {
   const select = database.prepare(
     "SELECT id, level, first, next FROM order_runs WHERE live = 1 ORDER BY first",
@@ -32,13 +35,18 @@ export function liveRuns(database: Database.Database): () => readonly Run[] {
   return () => select.all() as Run[];
 }
 
-/** Remove all orders from `from` on. Their entries stay in the file but are ignored. */
+/**
+ * Removes all orders numbered `from` or higher from the index runs. Their entries stay in the file, but are ignored.
+ */
 export function trimRuns(database: Database.Database, from: number): void {
   database.prepare("UPDATE order_runs SET live = 0 WHERE first >= ?").run(from);
   database.prepare("UPDATE order_runs SET next = $from WHERE next > $from").run({ from });
 }
 
-/** A hash of 4 bytes and a place of 4 bytes, both little-endian. A full block fills a page of the file. */
+/**
+ * An index entry is a 4-byte hash and a 4-byte offset of the order in its run, both little-endian. A full block of
+ * entries fills one SQLite page.
+ */
 export const entryBytes = 8;
 export const blockEntries = 500;
 
@@ -49,7 +57,10 @@ export const hashAt = (block: DataView, index: number): number => block.getUint3
 export const placeAt = (block: DataView, index: number): number =>
   block.getUint32(index * entryBytes + 4, true);
 
-/** The index of the last entry that is not greater than (`hash`, `place`); -1 if all are greater. */
+/**
+ * Finds the index of the last entry in a block that sorts at or before (`hash`, `place`). Returns -1 if all entries
+ * sort after it.
+ */
 export function lastEntryUpTo(block: DataView, hash: number, place: number): number {
   const isGreater = (index: number): boolean =>
     (hashAt(block, index) - hash || placeAt(block, index) - place) > 0;
@@ -110,7 +121,10 @@ function finalizeHash(hash: number): number {
   return (h ^ (h >>> 16)) >>> 0;
 }
 
-/** Call `add` with each hash under which the order is found. The same hash may occur twice. */
+/**
+ * Calls `add` with each hash under which the order is indexed: those of its items, its customer and its references. The
+ * same hash may be passed twice.
+ */
 export function forEachHash(
   { lines, customer, reference, details }: OrderRow,
   add: (hash: number) => void,

@@ -1,4 +1,4 @@
-/** Writes the index entries of new orders: each group of orders becomes a run. */
+/** Writes the index entries of new orders. The orders of one transaction become one sorted run. */
 
 import type Database from "better-sqlite3";
 import type { OrderRow } from "../../../market/tables/rows.ts";
@@ -7,14 +7,14 @@ import { type MergeLimits, runMerger } from "./merge-runs.ts";
 import { blockWriter, forEachHash } from "./order-runs.ts";
 
 /**
- * While entries are sorted, hash and place are combined into one number that a double represents exactly. The place
- * takes the lower 21 bits.
+ * The most order numbers that a new run can span. For sorting, an entry's hash and its order's offset are packed into
+ * one number that a double represents exactly, and the offset gets the lower 21 bits.
  */
 const placesMax = 2 ** 21;
 
 /**
- * Writes each group of orders as a run. Order numbers must ascend. `end` also does the group's share of the merging.
- * `limits` are for tests.
+ * Returns a writer that indexes each transaction's orders as one run. Order numbers must ascend. The writer's `end`
+ * also does that transaction's share of merging runs. Tests can override the merge `limits`.
  */
 export function runWriter(database: Database.Database, limits?: MergeLimits): RowWriter<OrderRow> {
   const insert = database.prepare("INSERT INTO order_runs (level, live, first, next) VALUES (0, 1, ?, ?)");

@@ -1,4 +1,7 @@
-/** Reads a revenue report from the file: the stored sums, and the newer rows that are not summed yet. */
+/**
+ * Reads a revenue report from the SQLite database. It combines the stored sums with the newer orders and refunds that
+ * are not summed yet.
+ */
 import type Database from "better-sqlite3";
 import { present } from "../../../lib/assert.ts";
 import { position } from "../../../lib/units.ts";
@@ -11,8 +14,8 @@ import { storedRevenue } from "./revenue-tables.ts";
 import { revenueWork, unsummedFrom, unsummedReader } from "./unsummed-revenue.ts";
 
 /**
- * Returns a function that reads a report. That function returns `undefined` while the stored sums lag too far behind
- * the state.
+ * Returns a function that reads a revenue report. That function returns `undefined` while too many orders and refunds
+ * are missing from the stored sums.
  */
 export function revenueQuery(
   database: Database.Database,

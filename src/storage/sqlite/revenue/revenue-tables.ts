@@ -1,14 +1,17 @@
 /**
- * The stored revenue sums (market/revenue/revenue-sums.ts). They are derived from orders, returns and cancellations, and are no
- * part of the state, its hash or its copies. `sales_mark` says how far they reach in each of these tables. The rows up
- * to a state never change in any summed column, so the sums stay right whichever program continues the file.
+ * The tables of precomputed revenue sums (market/revenue/revenue-sums.ts). The sums are derived from orders, returns
+ * and cancellations, and are not part of the state, its hash or its copies. `sales_mark` holds the *mark*: how far each
+ * of those source tables has been summed. The summed columns of existing rows never change, so the sums stay right
+ * whichever version of Bazaar writes the file next.
  *
- * `sales_totals` has a row for each quarter of an hour. `item_sales` has the sums by item, for quarters and for longer
- * spans, so that a report of years reads few of them. A span's sums are in several pieces, which add up. So new sums are
- * appended, and the sums of all items are rewritten only when a span has too many pieces.
+ * `sales_totals` has a row for each quarter of an hour. `item_sales` has the sums by item, for quarters of an hour and
+ * for longer time spans, so that a report over years reads few rows. One span's sums may be split over several rows,
+ * called pieces, which add up. So new sums are simply appended, and a span's pieces are merged only when there are too
+ * many.
  *
- * `cash_totals` has the quarters' adjustments and refunds, and `cash_mark` repeats the mark. Version 0.3 keeps neither, and
- * version 0.4 lacks `tax_totals` and `tax_mark`. So if the marks differ, no stored sum counts, and all rows are summed again.
+ * `cash_totals` has the adjustments and refunds of each quarter of an hour, and `cash_mark` repeats the mark. Version
+ * 0.3 maintains neither table, and version 0.4 does not maintain `tax_totals` and `tax_mark`. So if the three marks
+ * differ, all stored sums are discarded, and all rows are summed again.
  */
 
 import type Database from "better-sqlite3";
@@ -20,8 +23,8 @@ import { addTotals, type RevenueSums, type RevenueTotals } from "../../../market
 import { noTax, plusTax, type TaxEntry } from "../../../market/revenue/tax-totals.ts";
 
 /**
- * How far the sums reach: the number of the first unsummed order, and the positions of the last summed return,
- * cancellation and refund.
+ * How far the revenue sums reach: the number of the first order that is not summed, and the positions of the last
+ * summed return, cancellation and refund.
  */
 export interface RevenueMark {
   readonly nextOrder: number;
@@ -31,15 +34,16 @@ export interface RevenueMark {
 }
 
 /**
- * A span of level 0 is a quarter of an hour. Each higher level combines this many spans: 4 hours, 64 hours, about 43
- * days. The fan-out and the number of levels are part of the file format.
+ * Sales by item are summed over time spans of four levels. A span of level 0 is a quarter of an hour. Each higher level
+ * combines this many spans: 4 hours, 64 hours, about 43 days. The fan-out and the number of levels are part of the file
+ * format.
  */
 const fanOut = 16;
 const topLevel = 3;
 
 const piecesMax = 16;
 
-/** A sum that is no safe integer is stored as text. */
+/** A sum as stored in SQLite: a number, or text if it exceeds JavaScript's safe integers. */
 type SumColumn = number | string;
 type TotalsColumns = readonly [number, SumColumn, SumColumn, SumColumn, SumColumn, SumColumn];
 
@@ -65,9 +69,14 @@ const taxFromColumns = ([quarter, label, included, collected, refunded]: TaxColu
   { collectedMinor: fromColumn(collected), refundedMinor: fromColumn(refunded) },
 ];
 
-/** Reads the stored sums. Ranges are in quarters of an hour; they include `first` and exclude `end`. */
+/**
+ * Reads the stored revenue sums. `first` (inclusive) and `end` (exclusive) are times, counted in quarters of an hour.
+ */
 export interface StoredRevenue {
-  /** How far the stored sums reach; `undefined` if there are no valid sums. */
+  /**
+   * Returns up to which order, return, cancellation and refund the stored sums reach, or `undefined` if there are no
+   * valid sums.
+   */
   mark(): RevenueMark | undefined;
   cash(first: number, end: number): Iterable<readonly [quarter: number, cash: CashTotals]>;
   totals(first: number, end: number): Iterable<readonly [quarter: number, totals: RevenueTotals]>;
@@ -87,7 +96,10 @@ export function storedRevenue(database: Database.Database): StoredRevenue {
     .prepare("SELECT sums FROM item_sales WHERE level = +? AND span >= +? AND span < +?")
     .pluck();
 
-  /** Takes spans of the next level where they fit, and those of this level at both ends. */
+  /**
+   * Yields the item sums of the spans from `first` to `end` at this level. It uses the next level's longer spans where
+   * they fit, and this level's only at both ends.
+   */
   function* items(level: number, first: number, end: number): Iterable<Uint8Array> {
     const own = (from: number, to: number) => pieces.iterate(level, from, to) as Iterable<Uint8Array>;
     const [upperFirst, upperEnd] = [Math.ceil(first / fanOut), Math.floor(end / fanOut)];
@@ -114,7 +126,10 @@ export function storedRevenue(database: Database.Database): StoredRevenue {
   };
 }
 
-/** Returns a function that adds the sums of the rows between the stored mark and `mark`. Call it in a transaction. */
+/**
+ * Returns a function that adds `sums` to the stored revenue sums, and records that these now reach up to `mark`. Call
+ * it in a transaction.
+ */
 export function revenueAdder(database: Database.Database): (sums: RevenueSums, mark: RevenueMark) => void {
   const setMark = database.prepare(
     "REPLACE INTO sales_mark VALUES (1, $nextOrder, $returns, $cancellations)",

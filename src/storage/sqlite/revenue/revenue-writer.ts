@@ -1,7 +1,7 @@
 /**
- * Keeps the stored revenue sums close behind the state. New orders are summed in memory while they are written, and the
- * sums are stored only now and then. Rows that the stored sums miss, after a crash, a run of an older version or a
- * state copy, are read from the file in steps.
+ * Keeps the stored revenue sums nearly up to date. New orders are summed in memory while they are written, and those
+ * sums are stored only now and then. After a crash, a run of an older version or a state copy, some rows are missing
+ * from the sums; they are read from the database a bounded number at a time.
  */
 import Database from "better-sqlite3";
 import type { OrderRow } from "../../../market/tables/rows.ts";
@@ -9,13 +9,13 @@ import { readFailure } from "../file/file-failure.ts";
 import { revenueAdder, storedRevenue } from "./revenue-tables.ts";
 import { addNextOrder, revenueWork, unsummedFrom, unsummedReader } from "./unsummed-revenue.ts";
 
-/** Maintains the revenue sums. Create a new writer after a transaction has failed. */
+/** Maintains the stored revenue sums. After a failed transaction, discard this writer and create a new one. */
 export interface RevenueWriter {
   /** Adds an order that the current transaction writes. */
   add(order: OrderRow): void;
   /** Sums a bounded number of the rows that are not summed yet. Call it in a transaction. */
   step(): void;
-  /** Whether the last step has left rows for further steps. */
+  /** Whether some rows were still not summed after the last call of `step`. */
   readonly isBehind: boolean;
 }
 

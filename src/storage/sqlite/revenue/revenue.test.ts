@@ -27,15 +27,21 @@ import { revenueQuery } from "./revenue-query.ts";
 import { type RevenueWriter, revenueWriter } from "./revenue-writer.ts";
 
 const firstQuarter = 2_000_000;
-/** One item is free, and two orders of the last one exceed the safe integers. */
+/**
+ * The prices of the test's items. The first is free. The last is so expensive that the revenue of two orders exceeds
+ * the safe integers.
+ */
 const prices = [0, ...Array.from({ length: 13 }, (_, i) => 100 * (1 + (i % 5))), 999_999_999_999];
 
 interface History {
   readonly entries: number;
-  /** How far the clock may jump between two entries, forwards or half as far back. */
+  /**
+   * How many quarters of an hour the clock may jump forwards between two log entries. It may also jump back by half as
+   * many.
+   */
   readonly quartersPerJump: number;
   readonly linesMax: number;
-  /** Adds taxes, refunds without goods, and reversals. */
+  /** Whether to generate taxes, refunds without returned goods, and reversals of refunds. */
   readonly hasTaxes?: boolean;
 }
 
@@ -45,7 +51,10 @@ const adjustments = [
   { kind: "tax", amountMinor: 5, of: "shipping" },
 ] as const;
 
-/** Random orders, returns and cancellations, applied by the market's own rules. */
+/**
+ * Generates the rows of log entries with random orders, returns and cancellations, by applying real commands to a
+ * market.
+ */
 function randomEntries(
   seed: number,
   { entries, quartersPerJump, linesMax, hasTaxes }: History,
@@ -167,7 +176,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
 
 const withoutSums: RevenueWriter = { add() {}, step() {}, isBehind: false };
 
-test("a revenue report equals the naive sum despite clock jumps, restarts, older versions and state copies", () => {
+test("a revenue report matches a naive sum over all orders, despite clock jumps, restarts, runs of older versions and state copies", () => {
   const check = (seed: number, quartersPerJump: number, stored: number): void => {
     const random = seededRandom(seed + 1);
     const entries = randomEntries(seed, { entries: 70, quartersPerJump, linesMax: 3 });
@@ -203,7 +212,7 @@ test("a revenue report equals the naive sum despite clock jumps, restarts, older
       }
       if (random() < 0.15) checkThrough(i + 1);
     }
-    // The rest arrives as rows of a copy that is not installed.
+    // Write the last ten entries as rows of an unfinished state copy. Reports must ignore them.
     const tables = appendOnlyWriters(database, orderIndexWriter(database));
     for (const { orders, cancellations, journal } of entries.slice(own)) {
       for (const row of orders) tables.orders.add(row);
@@ -225,7 +234,7 @@ test("a revenue report equals the naive sum despite clock jumps, restarts, older
   });
 });
 
-test("stored taxes equal those of the orders, also after version 0.4 has summed without them", async () => {
+test("reported tax totals match the memory store's, even after version 0.4, which ignores taxes, has updated the revenue sums", async () => {
   const entries = randomEntries(1, { entries: 120, quartersPerJump: 3, linesMax: 3, hasTaxes: true });
   const bounds = [0, firstQuarter + 3, firstQuarter + 9, 2 * firstQuarter];
   const [model, database] = [openMemoryStore(), new Database(":memory:").exec(allTables)];
@@ -251,7 +260,7 @@ test("stored taxes equal those of the orders, also after version 0.4 has summed 
   database.close();
 });
 
-test("after a copy, the store sums the earlier orders in the background, and finds each order's changes", async (t) => {
+test("after a state copy, revenue reports are unavailable until the store has summed the copied orders in the background, and are then correct", async (t) => {
   const scratch = new Scratch();
   scratch.begin();
   t.after(() => scratch.end());
@@ -267,7 +276,7 @@ test("after a copy, the store sums the earlier orders in the background, and fin
     each.append(logIndex(entries.length), term(1), present(entries.at(-1), "an entry"));
   await store.flush();
   const file = new Database(scratch.file, { readonly: true });
-  // Cancellations are summed last.
+  // Wait until the background summing reaches the cancellations, which it does last.
   const hasSteps = file.prepare("SELECT 1 FROM sales_mark WHERE cancellations > 0");
   while (hasSteps.get() === undefined) await setTimeout(10);
   file.close();

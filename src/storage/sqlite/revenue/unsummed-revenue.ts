@@ -1,4 +1,7 @@
-/** Sums, in memory, the rows of the file that lie beyond the mark of the stored sums (revenue-tables.ts). */
+/**
+ * Sums, in memory, the orders and refunds in the database that the stored revenue sums do not include yet
+ * (revenue-tables.ts).
+ */
 import type Database from "better-sqlite3";
 import { assert, present } from "../../../lib/assert.ts";
 import { position as toPosition } from "../../../lib/units.ts";
@@ -22,19 +25,25 @@ import {
 import { changesFinder, type StateBounds } from "../tables/tables.ts";
 import type { RevenueMark } from "./revenue-tables.ts";
 
-/** Work is counted in parts of orders, which take a few microseconds each. */
+/**
+ * Limits on the work of summing revenue. One unit of work is roughly one order line or one component of a bundle (see
+ * `countParts`), and takes a few microseconds.
+ */
 export const revenueWork = {
-  /** The writer stores its sums once they cover this much work. Each report reads the rest from the orders. */
+  /**
+   * The revenue writer stores its in-memory sums once they represent this much work. Until then, each report has to
+   * read those orders itself.
+   */
   stored: 8_192,
-  /** The writer reads this much in one transaction. */
+  /** The most work that the revenue writer does in one transaction when it catches up. */
   step: 16_384,
-  /** A report is refused if more than this is not summed yet. */
+  /** A revenue report is refused if the rows that are not summed yet would take more work than this. */
   report: 32_768,
   /** The extra work for each refund, whose order must be looked up with all its changes. */
   lookUp: 3,
 } as const;
 
-/** The sums of the rows from the stored mark up to `mark`. */
+/** The in-memory revenue sums of the rows that come after the stored sums, up to `mark`. */
 export interface UnsummedRevenue {
   readonly sums: RevenueSums;
   readonly mark: { -readonly [Name in keyof RevenueMark]: number };
@@ -77,19 +86,23 @@ function orderFromColumns([side, at, lines, , totalMinor, details]: OrderColumns
 
 interface RefundedOrder {
   readonly state: OrderState;
-  /** The refunds, keyed by position. */
+  /** The order's refunds, keyed by the position at which each was made. */
   readonly refunds: ReadonlyMap<number, SummedRefund>;
 }
 
-/** A row of the journal has the order's number in its event. */
+/**
+ * A row that records a refund. Returns and cancellations have the order's number as a column; a journal row has it
+ * inside its event.
+ */
 type RefundColumns = { readonly position: number; readonly number: number } | JournalColumns;
 
 const orderNumberOf = (row: RefundColumns): number =>
   "number" in row ? row.number : present(eventsIn([journalFromColumns(row)])[0], "a refund's event").order;
 
 /**
- * Returns a function that adds further rows of the state, about `workMax` at most, and says whether it has reached the
- * end. Call it in a transaction. Rows of a copy in progress lie beyond the state, and are left out.
+ * Returns a function that adds further orders and refunds to the in-memory sums, doing at most about `workMax` of work.
+ * That function returns whether it has caught up with the state, and must be called in a transaction. Rows of an
+ * unfinished state copy are left out.
  */
 export function unsummedReader(
   database: Database.Database,
@@ -119,7 +132,8 @@ export function unsummedReader(
       const found = stateFromColumns(present(oneOrder.get(number) as OrderStateColumns, `order ${number}`));
       const current = { order: found.order, ...changesAsOf(withChanges(found), toPosition(position)) };
       const refunds = new Map(summedRefunds(current).map((refund) => [refund.position, refund]));
-      // Count at most half a step, so that an order with very many refunds is not read again for each of them.
+      // Charge at most half of `workMax` for the order's refunds. Otherwise an order with very many refunds would end
+      // the step at once, and be read again for each of them.
       unsummed.work += Math.min(refunds.size - 1, workMax / 2);
       return { state: current, refunds };
     };

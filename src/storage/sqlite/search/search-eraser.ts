@@ -1,4 +1,7 @@
-/** Removes an erased customer from the search index. Texts keep their length, so that SQLite overwrites them in place. */
+/**
+ * Removes an erased customer's texts from the search index. They are replaced by spaces of the same length, so that
+ * SQLite overwrites them in place.
+ */
 import type Database from "better-sqlite3";
 import { schema } from "../../../app/schema.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
@@ -7,7 +10,10 @@ import { eventsIn } from "../../../market/changes/event-changes.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { customerHash, eventText, orderText } from "./search-tables.ts";
 
-/** Both methods take the row as it is after the erasure. Rows that are not indexed yet are ignored. */
+/**
+ * Erases customer texts from the search index. Both methods take the row as it is after the erasure, and ignore rows
+ * that are not indexed yet.
+ */
 export interface SearchEraser {
   order(erased: OrderRow): void;
   journalRow(erased: JournalRow): void;

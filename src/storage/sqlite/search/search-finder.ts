@@ -1,4 +1,7 @@
-/** Scans the search index. The results may contain other rows too, so the caller must check each. Use it within one transaction. */
+/**
+ * Scans the search index for orders and journal rows. The results may include rows that do not match, so the caller
+ * must check each. Use it within one transaction.
+ */
 import type Database from "better-sqlite3";
 import type { OrderNumber } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
@@ -8,18 +11,21 @@ import { type JournalColumns, journalFromColumns } from "../tables/columns.ts";
 import { rowsFrom, type StateBounds } from "../tables/tables.ts";
 import { customerHash, extentReader, oneLine } from "./search-tables.ts";
 
-/** How many blocks are read at a time. */
+/** How many blocks of the search index (rows of `order_texts`) one query reads. */
 const blocksPerRead = 8;
 
 interface Block {
   readonly first: number;
   readonly next: number;
   readonly items: string;
-  /** The block's texts, or null if they do not contain the search text. */
+  /** The searchable texts of the block's orders, one line per order, or null if none contains the search text. */
   readonly texts: string | null;
 }
 
-/** Finds candidates in consecutive blocks, which have the orders from `first` up to just before `next`. */
+/**
+ * Finds the numbers of the orders that may match, in consecutive index blocks that cover the orders from `first`
+ * (inclusive) to `next` (exclusive).
+ */
 type Scan = (blocks: readonly Block[], first: number, next: number) => readonly number[];
 
 const linesWhere = (first: number, lines: string, matches: (line: string) => boolean): readonly number[] =>
@@ -86,7 +92,8 @@ export function searchFinder(database: Database.Database): SearchFinder {
       const blocks = selectBlocks.all({ pattern, below });
       const [next, first] = [blocks[0]?.next, blocks.at(-1)?.first];
       if (next === undefined || first === undefined) return;
-      // Every read yields its oldest order as a candidate, so that the caller can end a page there if nothing matches.
+      // Always include the oldest order of these blocks as a candidate, so that the caller can end a page there even if
+      // nothing matches.
       const found = new Set(scans.flatMap((scan) => scan(blocks, first, next))).add(first);
       yield* [...found]
         .filter((number) => number > after && number < before)
@@ -98,7 +105,8 @@ export function searchFinder(database: Database.Database): SearchFinder {
   return {
     ofUsedItem: (id, after, before) => find([scanItems(new Set([id]))], after, before),
     ofSearch({ text, items }, after, before) {
-      // An event that is not indexed yet may belong to any order.
+      // While some journal rows are not indexed yet, their events could make any order match. So every order is a
+      // candidate.
       if (journalAfter.get(extent().position) !== undefined) return allOrders(undefined, after, before);
       const scanEvents: Scan = (_, first, next) => selectEvents.all(first, next, text) as number[];
       return find(
@@ -111,7 +119,10 @@ export function searchFinder(database: Database.Database): SearchFinder {
   };
 }
 
-/** Finds the rows of the journal after a position and within the bounds that may name a customer, oldest first. */
+/**
+ * Returns a function that yields, oldest first, the journal rows that may mention a customer, after the position
+ * `after` and within `bounds`.
+ */
 export function journalFinder(
   database: Database.Database,
 ): (customer: string, after: number, bounds: StateBounds) => Iterable<JournalRow> {

@@ -32,10 +32,13 @@ const shop = new Shop();
 const entries: RowChanges[] = [];
 let keys = 0;
 const id = () => underKey(++keys);
-/** Returns the number of entries so far. */
+/** Applies the commands as one log entry, and returns the number of entries so far. */
 const run = (...commands: readonly Command[]): number => entries.push(shop.run(commands).rows);
 
-/** Every 25th order has a hold and events, and the customer's name in every text. */
+/**
+ * Places `count` orders, and returns the number of log entries so far. Every 25th order comes from a hold, has events,
+ * and has the customer's name in every text.
+ */
 function sell(count: number): number {
   for (let i = 0; i < count / 25; i++) {
     const customer = i % 3 === 0 ? "Annika" : "Bob";
@@ -124,7 +127,7 @@ async function assertLikeModel(
   assert.deepEqual(await findChanges(store, filter), await findChanges(model, filter));
 }
 
-/** A database without threads, whose index catches up only when the test says so. */
+/** Opens an in-memory database without worker threads. Its search index catches up only when the test calls `step`. */
 function openDatabase(t: TestContext) {
   const database = new Database(":memory:").exec(allTables);
   database.exec("INSERT INTO market VALUES (1, '', 1, NULL)");
@@ -135,7 +138,7 @@ function openDatabase(t: TestContext) {
     orders: async (filter) => byFilter(filter),
     changes: async (filter) => changes(filter),
   };
-  /** Each call has new writers, as after a restart. */
+  /** Writes these log entries to the database. Each call creates new writers, as a restart would. */
   const write = (from: number, to: number) => {
     const [group, index] = [new EntryGroup(), searchWriter(database)];
     append({ append: (...entry: Parameters<Store["append"]>) => group.add(...entry) }, from, to);
@@ -145,7 +148,7 @@ function openDatabase(t: TestContext) {
   return { database, store, write };
 }
 
-test("searches return the same results before, during and after the indexing of earlier orders", async (t) => {
+test("order searches return the same results before, during and after the search index catches up with earlier orders", async (t) => {
   const { database, store, write } = openDatabase(t);
   write(0, underOldRules).step();
   assert.deepEqual(extentReader(database)(), { nextOrder: 0, position: 0 });
@@ -168,7 +171,7 @@ test("searches return the same results before, during and after the indexing of 
 });
 
 for (const source of ["the log", "a copy"]) {
-  test(`an erasure from ${source} leaves the customer's texts nowhere in the files`, async () => {
+  test(`a customer erasure that arrives through ${source} removes the customer's texts from the search index and all other files`, async () => {
     const store = await scratch.open();
     const bytes = () =>
       readdirSync(scratch.dir)
@@ -187,7 +190,7 @@ for (const source of ["the log", "a copy"]) {
   });
 }
 
-test("a search for a customer's changes crosses the positions that restores have skipped in one page each", async () => {
+test("a search for a customer's changes needs only one page to cross each huge range of positions that a restore skipped", async () => {
   const restored = new Shop();
   const lines = [named("Ticket", 1)];
   const hold = { kind: "hold", shape: "single", lines, ticks: 9, ticksMax: 9, unitsMax: 9 } as const;

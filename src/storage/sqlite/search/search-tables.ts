@@ -19,7 +19,7 @@ import { customerKey } from "../../../market/values/customer-key.ts";
 import type { Metadata } from "../../../market/values/metadata.ts";
 import { hashOfText } from "../indexes/order-runs.ts";
 
-/** Replaces line breaks with spaces, and also NUL, at which SQLite stops comparing. */
+/** Replaces line breaks and NUL characters with spaces. SQLite would stop comparing a text at a NUL. */
 export const oneLine = (text: string): string => text.replace(/[\n\0]/g, " ");
 
 function metadataText(metadata: Metadata = []): string {
@@ -28,7 +28,7 @@ function metadataText(metadata: Metadata = []): string {
   return text;
 }
 
-/** The order's line in `texts`, before it is put into lower case. */
+/** An order's searchable texts as one line of the column `order_texts.texts`, before conversion to lower case. */
 export function orderText({ customer, reference, details, lines }: OrderRow): string {
   let text = customer ?? "";
   if (reference !== undefined) text += `\t${reference}`;
@@ -37,7 +37,10 @@ export function orderText({ customer, reference, details, lines }: OrderRow): st
   return oneLine(text);
 }
 
-/** The order's line in `items`: the ids of its items and of those that they use, each after a space. */
+/**
+ * An order's line in the column `order_texts.items`: the ids of the ordered items and of the components of bundles,
+ * each preceded by a space.
+ */
 export function orderItems({ lines }: OrderRow): string {
   let ids = "";
   for (const { id, uses } of lines) {
@@ -47,7 +50,7 @@ export function orderItems({ lines }: OrderRow): string {
   return ids;
 }
 
-/** The event's text for `event_texts`. If the text is empty, the event gets no row. */
+/** An order event's searchable text, for the table `event_texts`. An event whose text is empty gets no row there. */
 export function eventText(event: OrderEvent): string {
   const { tracking = "", metadata } = "texts" in event ? event.texts : {};
   return (tracking + metadataText(metadata)).toLowerCase();
@@ -56,7 +59,7 @@ export function eventText(event: OrderEvent): string {
 export const customerHash = (customer: string): number => hashOfText("customer", customerKey(customer)) | 0;
 
 export interface IndexExtent {
-  /** The blocks have all orders below this number. */
+  /** The search index covers all orders with a number below this one. */
   readonly nextOrder: number;
   /** The journal is indexed up to this position. */
   readonly position: number;

@@ -1,7 +1,7 @@
 /**
- * Keeps the search index close behind the state. New rows are indexed while they are written, and the last block is
- * kept in memory until it is full. Rows that the index misses, after a restart, a run of an older version or a state
- * copy, are read from the file in steps.
+ * Keeps the search index nearly up to date. New rows are indexed while they are written, and the last block of orders
+ * is kept in memory until it is full. After a restart, a run of an older version or a state copy, some rows are missing
+ * from the index; they are read from the database a bounded number at a time.
  */
 import Database from "better-sqlite3";
 import { schema } from "../../../app/schema.ts";
@@ -15,9 +15,11 @@ import { bulkInsert, type RowWriter } from "../tables/bulk-insert.ts";
 import { rowsFrom, type StateBounds } from "../tables/tables.ts";
 import { customerHash, eventText, extentReader, orderItems, orderText } from "./search-tables.ts";
 
-/** A block ends at either limit. */
+/** A block of the search index is written when it reaches either of these limits. */
 const blockLimits = { orders: 256, characters: 64 * 1024 } as const;
-/** How many changes or order lines one step reads. That takes some tens of milliseconds. */
+/**
+ * How many changes or order lines one catch-up step of the search index reads. That takes some tens of milliseconds.
+ */
 const workPerStep = 2_000;
 
 /**
@@ -27,8 +29,8 @@ const workPerStep = 2_000;
 export interface SearchWriter {
   addOrder(order: OrderRow): void;
   /**
-   * Indexes rows of the journal. Call it after adding the orders of the same group, and before the erasures among these
-   * rows are carried out.
+   * Indexes journal rows. Call it after adding the orders of the same transaction, and before carrying out any customer
+   * erasures that these rows record.
    */
   addJournal(rows: readonly JournalRow[]): void;
   /** Indexes a bounded number of the rows that are not indexed yet. */
@@ -38,8 +40,8 @@ export interface SearchWriter {
 }
 
 export function searchWriter(database: Database.Database): SearchWriter {
-  // Do not index under earlier rules: a downgrade is still possible, and the older program would not erase customers
-  // from the index.
+  // Build no search index under older rules versions. A downgrade is still possible then, and the older program would
+  // not erase customers from the index.
   const stateToIndex = database.prepare<[], StateBounds>(
     `SELECT next_order AS nextOrder, position FROM state, rules WHERE version >= ${correctionsSince}`,
   );
@@ -48,7 +50,7 @@ export function searchWriter(database: Database.Database): SearchWriter {
   const indexJournal = journalIndexer(database);
   let isCurrent = false;
 
-  /** Returns whether the index has reached the state. */
+  /** Indexes one step's worth of missing rows. Returns whether the index has then caught up with `state`. */
   function catchUp(state: StateBounds): boolean {
     let work = 0;
     const rows: JournalRow[] = [];
@@ -100,7 +102,7 @@ function blockWriter(database: Database.Database, from: number): RowWriter<Order
   }
   return {
     add(order) {
-      // A restore may have skipped numbers.
+      // A block has only consecutive order numbers, so start a new one where a restore has skipped numbers.
       if (order.number !== next) {
         end();
         first = order.number;
@@ -116,7 +118,7 @@ function blockWriter(database: Database.Database, from: number): RowWriter<Order
 }
 
 function journalIndexer(database: Database.Database): (rows: readonly JournalRow[]) => void {
-  // A row may name a customer several times.
+  // Use REPLACE, because one journal row may mention the same customer several times.
   const customers = bulkInsert(database, "journal_customers", ["?", "?"], "REPLACE");
   const texts = bulkInsert(database, "event_texts", ["?", "?"]);
   const setMark = database.prepare("REPLACE INTO search_mark VALUES (1, ?)");

@@ -1,7 +1,8 @@
 /**
- * Inserts many rows with one statement. The cost of an insert is mostly the statement's overhead and its bound
- * values, a tenth of a microsecond each. So fifty rows share a statement, and a column that is null in all of them is
- * part of the SQL text instead. Each combination of such columns has its own statement; few are ever needed.
+ * Inserts many rows with one SQL statement. The cost of an insert is mostly the statement's overhead and its bound
+ * values, at a tenth of a microsecond each. So fifty rows share a statement, and a column that is null in all fifty is
+ * written as `NULL` in the SQL text instead of being bound. Each combination of null columns has its own prepared
+ * statement; few are ever needed.
  */
 import type Database from "better-sqlite3";
 
@@ -10,13 +11,16 @@ export type SqlValue = string | number | Uint8Array | null;
 /** Writes rows to one table. */
 export interface RowWriter<Row> {
   add(row: Row): void;
-  /** Write the remaining rows. */
+  /** Writes the rows that are still buffered. */
   end(): void;
 }
 
 const rowsPerStatement = 50;
 
-/** `columns` has the SQL text of each column's value, with one `?`. There are at most 31. */
+/**
+ * Returns a writer that inserts rows into `table` in batches. `columns` has one SQL expression per column, each
+ * containing one `?`. At most 31 columns are supported.
+ */
 export function bulkInsert(
   database: Database.Database,
   table: string,
@@ -34,7 +38,7 @@ export function bulkInsert(
   /** The values of the rows that are not written yet. */
   const values: SqlValue[] = [];
   let length = 0;
-  /** The bits of the columns that are not null in some of these rows. */
+  /** A bit mask of the columns that are not null in at least one of the buffered rows. */
   let bound = 0;
   const insertAll = (): void => {
     let insert = many.get(bound);
@@ -45,7 +49,7 @@ export function bulkInsert(
     let kept = 0;
     for (let i = 0; i < length; i++) if ((bound >> (i % width)) & 1) values[kept++] = values[i] as SqlValue;
     values.length = kept;
-    // The driver reads arguments much faster than the elements of an array.
+    // Spread the values: the SQLite driver reads separate arguments much faster than the elements of an array.
     insert.run(...values);
   };
   return {

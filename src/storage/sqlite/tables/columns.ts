@@ -10,7 +10,10 @@ import type { OrderLine } from "../../../market/tables/order-line.ts";
 import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../../../market/tables/rows.ts";
 import type { AnswerId } from "../../../market/values/request-id.ts";
 
-/** Most significant byte first, so that SQLite's `hex()` returns the same text as `formatHash`. */
+/**
+ * Writes a 128-bit hash into `bytes`, most significant byte first, so that SQLite's `hex()` returns the same text as
+ * `formatHash`.
+ */
 export function putHash(bytes: Uint8Array, offset: number, hash: Hash128): void {
   let at = offset;
   for (let word = 3; word >= 0; word--) {
@@ -37,7 +40,10 @@ export function hashFromBlob(blob: Buffer, at = 0): Hash128 {
   ];
 }
 
-/** Check a number that no constructor of the market's types checks. */
+/**
+ * Throws unless a column's value is a safe integer. Use it for plain numbers, which no constructor such as `position()`
+ * validates.
+ */
 export function checkedInteger(value: number): number {
   assert(Number.isSafeInteger(value), () => `a column contains ${String(value)}, which is not an integer`);
   return value;
@@ -156,7 +162,10 @@ export function answerFromColumns(id: AnswerId, row: AnswerColumns): StoredReply
   };
 }
 
-/** An answer, with its place in the batch if it is stored under a batch's key. */
+/**
+ * A row of the table of stored replies. If the reply is stored under a batch's idempotency key, `place` is its order's
+ * index in that batch.
+ */
 export interface KeyAnswerColumns extends AnswerColumns {
   readonly key: Buffer;
   readonly place: number | null;

@@ -58,7 +58,7 @@ const plain = {
   tags: [],
 };
 
-test("each field is a column in snake case, which may be null only if the field may be absent", (t) => {
+test("each field of a declared table becomes a snake_case column, which is nullable only if the field is optional", (t) => {
   assert.deepEqual(columnsIn(open(t, everything), "notes"), [
     ...[
       "id TEXT required",
@@ -70,7 +70,7 @@ test("each field is a column in snake case, which may be null only if the field 
   ]);
 });
 
-test("values of every type are read as they were written, and absent fields stay absent", (t) => {
+test("a declared table returns values of every type as they were written, and absent fields stay absent", (t) => {
   const database = open(t, everything);
   const rows = [
     plain,
@@ -84,7 +84,7 @@ test("values of every type are read as they were written, and absent fields stay
   assert.deepEqual(stored(database, everything), rows);
 });
 
-test("a nested record survives even if all its fields are absent", (t) => {
+test("a nested record whose fields are all absent is still present after being written and read back", (t) => {
   const limits = record("limits", { low: optional(1, varint()) });
   const notes = notesWith(record("a note", { id: varint(), limits, earlier: optional(1, limits) }));
   const rows = [
@@ -96,13 +96,13 @@ test("a nested record survives even if all its fields are absent", (t) => {
   assert.deepEqual(stored(database, notes), rows);
 });
 
-test("a number that is no safe integer is refused when it is read", (t) => {
+test("reading a declared table throws if an integer column exceeds JavaScript's safe integers", (t) => {
   const database = open(t, cells).exec(`INSERT INTO cells VALUES (1, 'a', ${2n ** 60n})`);
   assert.throws(() => stored(database, cells), /not an integer/);
 });
 
 for (const sample of sampleTables) {
-  test(`${sample.name}: the rows are right after any edits, ascending by key`, (t) => {
+  test(`after random inserts and removals, the table ${sample.name} returns the expected rows in ascending order of key`, (t) => {
     const database = open(t, sample);
     const writer = tableWriter(database, sample);
     fc.assert(
@@ -115,7 +115,7 @@ for (const sample of sampleTables) {
   });
 }
 
-test("`columns` gives the columns their names and their order", (t) => {
+test("a table declaration's `columns` option sets the names and the order of its SQL columns", (t) => {
   const named = { ...cells, columns: { amount: "value", y: "line", x: "column" } };
   const database = open(t, named);
   tableWriter(database, named).put([cell(1, "a", 2)]);
@@ -135,7 +135,7 @@ const extended = notesWith(
   { later: { author: ["note_authors", "note", "author"], place: ["note_places", "note", "place"] } },
 );
 
-test("a released database gains a later field without a change of its table or its rows", (t) => {
+test("a field added in a later version is stored in a side table, leaving the existing table and its rows unchanged", (t) => {
   const database = open(t, released);
   const before = columnsIn(database, "notes");
   const [old, signedNote] = [
@@ -151,7 +151,7 @@ test("a released database gains a later field without a change of its table or i
   assert.deepEqual(columnsIn(database, "note_authors"), ["note INTEGER required", "author TEXT required"]);
 });
 
-test("a later field is deleted when its row loses it, is removed or is cleared", (t) => {
+test("a field's row in its side table is deleted when the field becomes absent, or its main row is removed or cleared", (t) => {
   const database = open(t, extended);
   const writer = tableWriter(database, extended);
   const authored = (): unknown[] => database.prepare("SELECT note FROM note_authors").pluck().all();
@@ -164,7 +164,7 @@ test("a later field is deleted when its row loses it, is removed or is cleared",
   assert.deepEqual([authored(), stored(database, extended)], [[], []]);
 });
 
-test("later fields are right when more rows are written than one statement takes", (t) => {
+test("fields in side tables are written correctly for more rows than fit into one INSERT statement", (t) => {
   const database = open(t, extended);
   const writer = tableWriter(database, extended);
   for (const every of [2, 3]) {
@@ -178,18 +178,30 @@ test("later fields are right when more rows are written than one statement takes
 
 const side = ["others", "id", "other"] as const;
 const mistakes: readonly (readonly [what: string, described: Table, message: RegExp])[] = [
-  ["a row that is no record", notesWith(string), /a record as the row of notes/],
-  ["a key that is no field", { ...cells, key: ["id"] }, /the key of cells/],
+  ["a row type that is not a record", notesWith(string), /a record as the row of notes/],
+  ["a primary key that is not one of its fields", { ...cells, key: ["id"] }, /the key of cells/],
   ["a column without a field", { ...released, columns: { id: "id", text: "txet" } }, /field txet of notes/],
   ["a field without a column", { ...released, columns: { id: "id" } }, /has no column/],
-  ["one field in place of another", { ...released, columns: { id: "id", text: "id" } }, /has no column/],
-  ["a later field that the row lacks", { ...extended, later: { auhtor: side } }, /auhtor .* optional/],
-  ["a later field that old rows would need", { ...released, later: { text: side } }, /text .* optional/],
-  ["a later field and a key of two parts", { ...extended, key: ["id", "text"] }, /key must have one part/],
+  [
+    "one field mapped to two columns, and another to none",
+    { ...released, columns: { id: "id", text: "id" } },
+    /has no column/,
+  ],
+  [
+    "a side table for a field that does not exist",
+    { ...extended, later: { auhtor: side } },
+    /auhtor .* optional/,
+  ],
+  ["a side table for a required field", { ...released, later: { text: side } }, /text .* optional/],
+  [
+    "a side table and a two-column primary key",
+    { ...extended, key: ["id", "text"] },
+    /key must have one part/,
+  ],
 ];
 
 for (const [what, described, message] of mistakes) {
-  test(`a table with ${what} is refused`, () => {
+  test(`generating SQL throws for a table declaration with ${what}`, () => {
     assert.throws(() => createSql(described), message);
   });
 }

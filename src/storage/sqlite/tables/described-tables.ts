@@ -1,5 +1,5 @@
 /**
- * The SQL of the *described* tables, which features declare (market/tables/table.ts): how they are created, written and
+ * Generates the SQL for the tables that features declare (market/tables/table.ts): how they are created, written and
  * read.
  */
 
@@ -38,7 +38,7 @@ const formats: Readonly<Record<NonNullable<Codec<unknown>["type"]> | "json", For
   json: { sql: "TEXT", write: JSON.stringify, read: JSON.parse },
 };
 
-/** A field that is stored beside the row's key in a table of its own. */
+/** A field that was added after its table was released. It is stored in a side table, together with its row's key. */
 interface LaterColumn extends Column {
   readonly table: string;
   readonly key: string;
@@ -47,7 +47,7 @@ interface LaterColumn extends Column {
 interface Layout {
   readonly columns: readonly Column[];
   readonly later: readonly LaterColumn[];
-  /** The names of the key's columns. */
+  /** The names of the columns of the primary key. */
   readonly key: readonly string[];
 }
 
@@ -55,8 +55,8 @@ function columnsOf(fields: AnyFields, parent: readonly string[]): Column[] {
   return Object.entries(fields).flatMap(([field, codec]) => {
     const [path, isRequired] = [[...parent, field], codec.isOptional !== true];
     const nested = columnsOf(codec.fields ?? {}, path);
-    // A record without a required column is stored as JSON: columns that are all null could not show that it is
-    // present.
+    // Flatten a nested record into columns only if one of them is required. Otherwise store it as JSON, because
+    // all-null columns could not distinguish an empty record from an absent one.
     if (nested.some((column) => column.isRequired))
       return nested.map((column) => ({ ...column, isRequired: isRequired && column.isRequired }));
     const name = path.join("_").replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`);
@@ -101,7 +101,7 @@ function layoutOf({ name: table, row, key, columns: named, later = {} }: Table):
 
 const quoteIdentifier = (name: string): string => `"${name}"`;
 
-/** Creates the tables that are missing. */
+/** Returns the SQL that creates a declared table and its side tables, unless they exist. */
 export function createSql(table: Table): string {
   const { columns, later, key } = layoutOf(table);
   const create = (name: string, all: readonly Column[], keys: readonly string[]): string => {
@@ -115,7 +115,7 @@ export function createSql(table: Table): string {
   };
   assert(
     later.length === 0 || key.length === 1,
-    `${table.name} has later fields, so its key must have one part`,
+    `${table.name} has fields in side tables, so its primary key must have one part`,
   );
   const keyColumn = columns.find(({ name }) => name === key[0]) as Column;
   const others = later.map((column) =>
@@ -157,7 +157,7 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
     remove: database.prepare(
       `DELETE FROM ${quoteIdentifier(column.table)} WHERE ${quoteIdentifier(column.key)} IN (SELECT value FROM json_each(?))`,
     ),
-    /** The keys of the rows without a value. */
+    /** The primary keys of the written rows in which this field is absent. */
     absent: [] as KeyPart[],
   }));
   const removals = key.map((_, last) =>
@@ -196,20 +196,24 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
   };
 }
 
-/** For a table whose key is one number: the first `limit` rows with a key above `after`. */
+/** Selects the first `limit` rows with a primary key above `after`. Only for tables whose primary key is one number. */
 interface RowsAfter {
   readonly after: number;
   readonly limit: number;
 }
 
-/** Yields all rows or a range of them, in ascending order of key. Throws if a row is invalid. */
+/**
+ * Yields the rows of a declared table in ascending order of primary key: all of them, or the range that `part` selects.
+ * Throws if a row is invalid.
+ */
 export function* readTable<Row>(
   database: Database.Database,
   table: Table<Row>,
   part?: RowsAfter,
 ): Iterable<Row> {
   const { columns, later: described, key } = layoutOf(table);
-  // Most markets use few of the later fields, and joining their empty tables takes a third of the time.
+  // Join only the side tables that have rows. In most markets nearly all are empty, and joining them would take a third
+  // of the reading time.
   const later = described.filter(
     (each) =>
       database

@@ -1,10 +1,11 @@
 /**
- * A group collects the net effect of consecutive log entries, to be written in one transaction. Until then it also
- * answers reads. A row that is both created and removed within a group is never written, for example a session's
- * answer that is acknowledged quickly. A row of a described table is written once, in its latest state.
+ * An entry group collects the net effect of consecutive log entries, to be written in one transaction. Until then it
+ * also answers reads. A row that is both created and removed within a group is never written, for example a stored
+ * reply that its front-end acknowledges quickly. A row that changes several times, such as an item, is written once, in
+ * its latest state.
  *
- * Orders and answers to idempotency keys are encoded when they are added, so that sealing a group does not block
- * the event loop. They are kept only in encoded form. Many thousands of objects that live for some tens of
+ * Orders, and replies to requests with idempotency keys, are encoded when they are added, so that sealing a group does
+ * not block the event loop. They are kept only in encoded form. Many thousands of objects that live for some tens of
  * milliseconds would grow the heap and keep the garbage collector busy, and few of them are read again so soon.
  */
 
@@ -30,53 +31,62 @@ import type { CancellationRow, OrderRow, ReturnRow } from "../../../market/table
 import { orderRow } from "../../../market/tables/rows.ts";
 import type { Counters } from "../../../market/values/counters.ts";
 
-/** The state after a log entry, apart from the tables. */
+/** The part of the market's state after a log entry that is not in tables. */
 export interface NewState {
   readonly index: LogIndex;
   readonly term: Term;
   readonly counters: Counters;
-  /** Set if the market was bootstrapped since the last state. */
+  /** The market's definition. It is set only if one of the group's entries created the market. */
   readonly definition: MarketDefinition | undefined;
 }
 
-/** A range of one session's sequence numbers, from `first` to `last` inclusive. */
+/** A range of request sequence numbers in one front-end's session, from `first` to `last` inclusive. */
 interface SequenceRange {
   readonly session: SessionId;
   readonly first: number;
   last: number;
 }
 
-/** The changes from the previous group's state to `state`. The writer's thread writes them in one transaction. */
+/**
+ * A finished group of log entries: the changes from the previous group's state to `state`. The writer thread writes
+ * them in one transaction.
+ */
 export interface SealedGroup {
   readonly state: NewState;
   /** The new orders, encoded as `orderRow`, one after another. */
   readonly orders: Uint8Array;
   readonly cancellations: readonly CancellationRow[];
   readonly journal: readonly JournalRow[];
-  /** The new answers, encoded as the schema's `answer`. */
+  /** The new stored replies, encoded one after another with `schema.answer`. */
   readonly answers: Uint8Array;
   readonly tables: readonly TableChanges[];
-  /** The session answers to delete, which an earlier group has written. */
+  /**
+   * The stored replies to delete, which an earlier group has written, as ranges of sequence numbers in front-end
+   * sessions.
+   */
   readonly forgotten: readonly Readonly<SequenceRange>[];
 }
 
 export class EntryGroup {
   /** The state after the last entry; undefined while the group is empty. */
   state: NewState | undefined;
-  /** The approximate number of rows to write. The parts of orders count too, because they take memory and time. */
+  /**
+   * The group's size, as an approximate number of rows to write. The lines and details of orders count too, because
+   * they take memory and time.
+   */
   weight = 0;
   /** The numbers of the group's orders, in ascending order. */
   readonly orderNumbers: OrderNumber[] = [];
   readonly cancellations = new Map<OrderNumber, CancellationRow>();
   readonly returns = new Map<OrderNumber, ReturnRow[]>();
   readonly events = new Map<OrderNumber, readonly OrderEvent[]>();
-  /** Orders from which a customer was erased. */
+  /** The numbers of the orders whose customer data was erased by an entry of this group. */
   readonly erased = new Set<OrderNumber>();
   readonly erasedChanges: Position[] = [];
   /** The offset of each order in the encoded bytes. */
   readonly #orderOffsets: number[] = [];
   readonly #orderBytes = new ByteWriter(4_096);
-  /** The offsets of the answers in the encoded bytes, by the first word of their idempotency keys. */
+  /** The offsets of the stored replies in `#answerBytes`, keyed by the first word of their idempotency keys. */
   readonly #keyAnswers = new Map<number, number[] | number>();
   readonly #answerBytes = new ByteWriter(1_024);
   readonly #tables = new ChangeSet();
@@ -84,7 +94,7 @@ export class EntryGroup {
   readonly #forgotten: SequenceRange[] = [];
   readonly #journal: JournalRow[] = [];
 
-  /** How many of the group's orders have a lower number. */
+  /** Counts the group's orders whose number is below `number`. */
   ordersBelow(number: number): number {
     const numbers = this.orderNumbers;
     return firstIndexWhere(0, numbers.length, (place) => (numbers[place] as number) >= number);
@@ -137,7 +147,7 @@ export class EntryGroup {
       if (this.#sessionAnswers.get(session)?.delete(sequence)) this.weight--;
       else this.#forgetWritten(session, sequence);
     }
-    // Even an entry with only a tick has a weight, so that the buffer is always bounded.
+    // Give every entry a weight of at least 1, even a mere tick, so that the write buffer cannot grow without limit.
     this.weight++;
   }
 
@@ -167,7 +177,7 @@ export class EntryGroup {
     else this.#keyAnswers.set(word, [others, offset]);
   }
 
-  /** The newest answer for the key. */
+  /** The group's newest stored reply for this idempotency key, if there is one. */
   answer(key: Hash128): StoredReply | undefined {
     const offsets = this.#keyAnswers.get(firstWord(key));
     if (offsets === undefined) return undefined;
@@ -184,12 +194,15 @@ export class EntryGroup {
       : undefined;
   }
 
-  /** The order at this place of `orderNumbers`, encoded as `orderRow`. Valid until the group changes. */
+  /**
+   * The order at index `place` of `orderNumbers`, encoded as `orderRow`. The bytes are valid only until the group
+   * changes.
+   */
   encodedOrder(place: number): Uint8Array {
     return this.#orderBytes.peek().subarray(this.#orderOffsets[place], this.#orderOffsets[place + 1]);
   }
 
-  /** The message for the writer's thread. Nothing may be added afterwards. */
+  /** Finishes the group, and returns it as a message for the writer thread. No entry may be added afterwards. */
   seal(): SealedGroup {
     for (const answers of this.#sessionAnswers.values())
       for (const answer of answers.values()) schema.answer.write(this.#answerBytes, answer);

@@ -1,11 +1,11 @@
 /**
- * Upgrades a file to the newest format, in which orders are found through runs (`order-runs.ts`) instead of SQL
- * indexes.
+ * Upgrades a database to the newest format, in which orders are found through sorted runs (`order-runs.ts`) instead of
+ * SQL indexes.
  *
- * Indexing millions of orders again, or dropping a large index, would block the writer for long. Neither is
- * necessary. An SQLite index and a `WITHOUT ROWID` table whose key has the same columns are stored as the same
- * tree. Only `sqlite_schema` tells them apart. So each index is turned into a table. It still finds the orders that
- * it has, and is never written again.
+ * Indexing millions of orders again, or dropping a large index, would block the writer for a long time. Neither is
+ * necessary, because SQLite stores an index and a `WITHOUT ROWID` table with the same key columns as the same B-tree.
+ * Only `sqlite_schema` tells them apart. So each old index is redeclared as a table. That table still finds the orders
+ * that it has, and gets no new rows.
  */
 import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
@@ -13,7 +13,10 @@ import { formats } from "./sql-schema.ts";
 
 const columns = ["customer", "reference"] as const;
 
-/** Each order names an item once, even if several of its lines do. */
+/**
+ * Redefines the view `order_items` to read from the orders themselves. It lists an item once per order, even if several
+ * lines name it.
+ */
 const views = `
 DROP VIEW order_items;
 CREATE VIEW order_items AS
@@ -24,18 +27,18 @@ export function isNewestFormat(database: Database.Database): boolean {
   return database.pragma("user_version", { simple: true }) === formats.newest;
 }
 
-/** Call it in a transaction. Has no effect on a file that already has the newest format. */
+/** Upgrades the database to the newest format, unless it already has that format. Call it in a transaction. */
 export function upgradeToNewestFormat(database: Database.Database): void {
   if (isNewestFormat(database)) return;
   database.exec(views);
   for (const column of columns) database.exec(`DROP VIEW ${column}_orders`);
-  // SQLite rejects changes to `sqlite_schema` otherwise.
+  // Without the driver's unsafe mode, changes to `sqlite_schema` are rejected.
   database.unsafeMode(true);
   try {
     database.pragma("writable_schema = ON");
     for (const column of columns) convertIndexToTable(database, column);
     database.pragma("writable_schema = RESET");
-    // Increasing the version makes all connections prepare their statements again.
+    // Increasing `schema_version` makes all connections prepare their statements again.
     const version = Number(database.pragma("schema_version", { simple: true }));
     database.pragma(`schema_version = ${version + 1}`);
   } finally {

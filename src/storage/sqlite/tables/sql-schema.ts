@@ -1,43 +1,47 @@
 /**
- * The tables of a replica's database. People read them too, so whatever they may search for is a plain column.
- * Lists are JSON. Hashes and keys are hexadecimal text, or 16-byte blobs for which `hex()` returns the same text.
- * The described tables are in described-tables.ts. Four choices are for speed:
+ * The SQL tables of a replica's database. People query them too, so whatever they may search for is a plain column.
+ * Lists are JSON. Hashes and idempotency keys are hexadecimal text, or 16-byte blobs for which `hex()` returns the same
+ * text. The tables that features declare are generated in described-tables.ts. Four choices are for speed:
  *
- * - The index from items, customers and references to orders consists of sorted runs, which are written
- *   sequentially (`order-runs.ts`). For queries by hand there is the view `order_items`; customers can be found by
- *   a scan of the orders.
- * - Idempotency keys are random, so each insert changes a random page of their index. A smaller index has fewer
- *   pages, so it contains only the first four bytes of each key. A key may be answered again after its lifetime;
- *   the newest answer counts.
- * - A cancellation is a separate row, so that orders are never rewritten. The view `order_states` combines both and
- *   shows the status.
- * - `market` is separate from `state`, because every transaction rewrites `state`, and a definition may be long.
+ * - The index from items, customers and references to orders consists of sorted runs, which are written sequentially
+ *   (`order-runs.ts`). For queries by hand there is the view `order_items`; customers can be found by a scan of the
+ *   orders.
+ * - Idempotency keys are random, so each insert changes a random page of their index. A smaller index has fewer pages,
+ *   so it contains only the first four bytes of each key. A key may be used again after it has expired; the newest
+ *   stored reply then counts.
+ * - A cancellation is a separate row, so that orders are never rewritten. The view `order_states` joins orders with
+ *   their cancellations, and shows the status.
+ * - `market` is separate from `state`, because every transaction rewrites `state`, and the market's definition may be
+ *   long.
  *
- * Data that came with later rules versions is in tables of its own, which are added to older files. An older
- * program writes complete rows to the original tables, so these must not get new columns.
+ * Data that came with later rules versions is in tables of its own, which are added to older files. An older program
+ * writes complete rows to the original tables, so those tables must not get new columns.
  *
- * A row in `copying` marks that another replica's state is being copied. Until it is installed, `orders`,
- * `cancellations` and `answers` may have more rows than `state` covers. The row's hash is the sum over the rows of
- * these tables.
+ * A row in `copying` marks that another replica's state is being copied. Until that state is installed, `orders`,
+ * `cancellations` and `answers` may have more rows than `state` covers. The hash in `copying` is the sum of the hashes
+ * of their rows.
  */
 
 import { schema } from "../../../app/schema.ts";
 import { createSql } from "./described-tables.ts";
 
-/** "BAZA" in ASCII. It lets `file` and SQLite identify the database. */
+/**
+ * The database's `application_id`: "BAZA" in ASCII. It identifies a Bazaar database, for example to the Unix tool
+ * `file`.
+ */
 export const applicationId = 0x42415a41;
 
 /**
- * The file's format. While the market uses rules version 1, the file has the first format, which older programs can
- * read. So an upgrade can be reverted until the market adopts newer rules. Then the file gets the newest format,
- * which older programs refuse. A file that starts as a copy of another replica gets it at once. Files of the
- * intermediate format are upgraded by the next transaction (`newest-format.ts`).
+ * The versions of the database's file format. While the market uses rules version 1, the file has the first format,
+ * which older programs can read. So an upgrade of Bazaar can be reverted until the market adopts newer rules. Then the
+ * file gets the newest format, which older programs refuse. A file that starts as a copy of another replica gets the
+ * newest format at once. Files of the intermediate format are upgraded by the next transaction (`newest-format.ts`).
  */
 export const formats = { firstRules: 3, indexed: 4, newest: 5 } as const;
 
 /**
- * The indexes that find orders outside the runs: all orders in the first format, and in the newest format those
- * from before the upgrade. In upgraded files these views are tables.
+ * The legacy lookups of orders by customer and by reference. In the first file format, they are views over all orders.
+ * The upgrade to the newest format turns them into tables, which cover only the orders from before the upgrade.
  */
 const earlierOrdersSql = `
 CREATE VIEW IF NOT EXISTS customer_orders AS
@@ -65,9 +69,11 @@ CREATE UNIQUE INDEX IF NOT EXISTS order_blocks_by_place ON order_blocks (run, ha
 `;
 
 /**
- * The tables that were added in rules version 4. `clock` has the time that decides sale dates. `returns` repeats what
- * the journal has about returned units, so that they are found by order, and `erasures` has the rows of the journal
- * that erase customers.
+ * The tables that were added in rules version 4:
+ * - `clock` has the time against which sale dates are checked.
+ * - `journal` has the changes that commands made, for the change feed.
+ * - `returns` repeats the journal's returns of units, so that they can be found by order.
+ * - `erasures` has the positions of the journal rows that erase customers.
  */
 const salesTablesSql = `
 CREATE TABLE IF NOT EXISTS clock (
@@ -93,8 +99,8 @@ CREATE TABLE IF NOT EXISTS erasures (
 `;
 
 /**
- * Tables for data that only some orders and returns have. `order_events` finds the rows of the journal with an order's
- * events. `refunds` repeats the refunds without returned goods.
+ * Tables for data that only some orders and returns have. `order_events` indexes the journal rows that contain an
+ * order's events. `refunds` repeats the journal's refunds for which no goods were returned.
  */
 const detailTablesSql = `
 CREATE TABLE IF NOT EXISTS order_details (
@@ -118,7 +124,10 @@ CREATE TABLE IF NOT EXISTS order_events (
 ) STRICT, WITHOUT ROWID;
 `;
 
-/** Finds the rows of the journal whose changes have a `key`, by the key's first word. Rows from before rules 8 may be missing. */
+/**
+ * An index of the journal by the `key` that some changes have, such as a hold's id. It stores only the key's first 32
+ * bits. Rows written before rules version 8 may be missing from it.
+ */
 const journalKeys = `
 CREATE TABLE IF NOT EXISTS journal_keys (
   word INTEGER NOT NULL,
@@ -220,7 +229,10 @@ CREATE TABLE IF NOT EXISTS item_sales (
 CREATE INDEX IF NOT EXISTS item_sales_by_span ON item_sales (level, span);
 `;
 
-/** `batches` has the order's place in its batch, for answers stored under a batch's key. */
+/**
+ * The tables that were added after the first file format. They are created in any older file that lacks them. `batches`
+ * has an order's index in its batch, for replies stored under a batch's idempotency key.
+ */
 export const laterTables = `
 CREATE TABLE IF NOT EXISTS rules (
   one INTEGER PRIMARY KEY CHECK (one = 1),
@@ -237,7 +249,10 @@ CREATE TABLE IF NOT EXISTS batches (
 ) STRICT;
 ${runTablesSql}${earlierOrdersSql}${salesTablesSql}${detailTablesSql}${journalKeys}${orderIndexes}${searchIndex}${revenueSums}${schema.tables.map(createSql).join("")}`;
 
-/** The index of answers by idempotency key. It is dropped while a state is copied into an empty file. */
+/**
+ * The index of stored replies by idempotency key. It is dropped while a state is copied into an empty database, and
+ * rebuilt afterwards.
+ */
 export const answersByKey = "CREATE INDEX IF NOT EXISTS answers_by_key ON answers (substr(key, 1, 4))";
 
 export const allTables = `

@@ -1,6 +1,6 @@
 /**
- * Reads the tables as the market's types. An invalid row throws some error, which the caller reports as damage (see
- * `reader-worker.ts`).
+ * Reads rows from the SQLite tables, and converts them to the market's types. An invalid row may throw any kind of
+ * error, which the caller reports as damage (see `reader-worker.ts`).
  */
 
 import type Database from "better-sqlite3";
@@ -57,7 +57,7 @@ export interface StateColumns {
   readonly hash: string;
   readonly hashes: string;
   readonly rules: RulesColumns | undefined;
-  /** When the market's clock was last set. */
+  /** The time to which the market's clock was last set, or 0 if it never was. */
   readonly time: number;
 }
 
@@ -77,8 +77,8 @@ export function readState(database: Database.Database): StateColumns | undefined
 }
 
 /**
- * The sum of the hashes of all orders, cancellations and answers to idempotency keys; `undefined` unless a copy is
- * in progress.
+ * Reads the running hash of an unfinished state copy: the sum of the hashes of all rows in the append-only tables.
+ * Returns `undefined` if no copy is in progress.
  */
 export function readCopyMark(database: Database.Database): Hash128 | undefined {
   const text = database.prepare("SELECT hash FROM copying").pluck().get() as string | undefined;
@@ -91,7 +91,7 @@ export function nextOrder(database: Database.Database): OrderNumber {
   return orderNumber(last === null ? 0 : last + 1);
 }
 
-/** The position of the last row; 0 if the table is empty. */
+/** The position of the last row in an append-only table, or 0 if the table is empty. */
 export function lastPosition(
   database: Database.Database,
   table: Exclude<AppendOnlyTable, "orders">,
@@ -117,7 +117,10 @@ export function countersFromColumns(row: StateColumns): Counters {
   };
 }
 
-/** The rows of a state that are neither append-only nor counters. */
+/**
+ * Reads the state's mutable rows: the tables that features declare, and the stored replies of front-end sessions. The
+ * table `leftEmpty` is skipped.
+ */
 export function readStateRows(
   database: Database.Database,
   leftEmpty?: Table,
@@ -146,7 +149,7 @@ export interface StateBounds {
   readonly position: number;
 }
 
-/** All rows, including those of a copy in progress. */
+/** Bounds that include all rows, even those of an unfinished state copy. */
 const allRows: StateBounds = { nextOrder: Number.MAX_SAFE_INTEGER, position: Number.MAX_SAFE_INTEGER };
 
 const rangeRows = 250;
@@ -154,9 +157,9 @@ const rangeRows = 250;
 const journalRangeRows = 8;
 
 /**
- * Yields the rows whose key is between two exclusive bounds, in its order. It reads them in ranges, and each statement
- * ends before its first row is yielded. So a slow consumer does not keep a transaction open. The result is still
- * consistent, because these tables are append-only.
+ * Yields the rows whose column `key` is between two exclusive bounds, in ascending order of that column. It reads them
+ * in batches, and each statement ends before its first row is yielded, so a slow consumer does not keep a transaction
+ * open. The result is still consistent, because these tables are append-only.
  */
 function* readInRanges<Key extends string>(
   database: Database.Database,
@@ -184,7 +187,10 @@ const rowConverters: { readonly [Table in AppendOnlyTable]: (columns: unknown) =
   answers: (columns) => keyAnswerFromColumns(columns as KeyAnswerColumns),
 };
 
-/** The rows of an append-only table from a cursor on (row-ranges.ts). */
+/**
+ * Yields the rows of an append-only table, starting at `cursor`: the first order number to read, or for other tables
+ * the position after which to read (row-ranges.ts).
+ */
 export function* rowsFrom<Table extends AppendOnlyTable>(
   database: Database.Database,
   table: Table,
@@ -204,7 +210,7 @@ export function* rowsFrom<Table extends AppendOnlyTable>(
   for (const columns of rows) yield rowConverters[table](columns);
 }
 
-/** The rows of the journal after a position that erase customers. */
+/** Yields the journal rows after `position` that record the erasure of a customer. */
 export function* erasuresAfter(database: Database.Database, position: number): Iterable<JournalRow> {
   const select = database.prepare("SELECT * FROM erasures JOIN journal USING (position) WHERE position > +?");
   for (const row of select.all(position)) yield journalFromColumns(row as JournalColumns);
@@ -225,7 +231,7 @@ export function changesFinder(database: Database.Database): (state: OrderState) 
   };
 }
 
-/** All orders with their state at the position of `extent`. */
+/** Yields all orders within `extent`, each in the state that it had at `extent.position`. */
 export function* allOrderStates(database: Database.Database, extent: StateBounds): Iterable<OrderState> {
   const withChanges = changesFinder(database);
   for (const columns of readInRanges(database, `order_states ${joinDetails}`, "number", [
