@@ -266,6 +266,15 @@ test("the example programs of docs/own-shop.md work as documented while leaders 
       assert.partialDeepStrictEqual(orders, [{ reference: "first", status: "filled" }]);
     },
   );
+  await t.test(
+    "server.mjs asks for a manual check of a charge whose hold the market does not know",
+    async () => {
+      await assert.rejects(
+        checkOut("", "basket.hold.id", '"0".repeat(32)', paid(2430)),
+        /Error: check the payment for hold 0{32} manually/,
+      );
+    },
+  );
   for (const [what, from, to, answer] of dishonest) {
     await t.test(
       `the example server.mjs neither charges nor places an order when the browser sends ${what}`,
