@@ -34,7 +34,10 @@ const processFamilies = {
 
 /** Order replicas and catalogs have these metrics, because both answer item queries. */
 const itemQueryFamilies = {
-  bazaar_position: { type: "gauge", help: "Number of commands that the state of the process includes." },
+  bazaar_position: {
+    type: "gauge",
+    help: "Position of the last command that the process has applied. A restore makes it jump.",
+  },
   bazaar_lists_waiting: {
     type: "gauge",
     help: "Searches and lists of items that wait to be processed.",

@@ -341,7 +341,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
   if (isOrderReplica(row) && position !== undefined && leaderPosition - position > normalLag) {
     problems.push({
       severity: "notice",
-      title: `${name} is ${leaderPosition - position} commands behind`,
+      title: `${name} is far behind the leader`,
       meaning: "It is catching up from the leader's log. Orders do not wait for it.",
     });
   }
