@@ -1,9 +1,10 @@
 /**
- * Turns recorded changes of an order back into commands, so that a restore can carry them over: it cannot call back a
- * parcel or money. Amounts and units are copied, never computed anew.
+ * A point-in-time restore cannot undo a shipment or a refund that happened after its target time. So it "carries over"
+ * such changes: this file turns each recorded change of an order back into a command for the restored market. Amounts
+ * and units are copied, never recomputed.
  *
  * The restored order can differ from the original, if two markets have changed it or the operator has undone a change.
- * The command then does as much as still fits, so that less remains to ship or to refund.
+ * The command then applies as much of the change as still fits, so that less remains to ship or to refund.
  */
 
 import type { amendments } from "../features/orders/amendments.ts";
@@ -29,7 +30,9 @@ import type { OrderState } from "../market/tables/rows.ts";
 export const changeGroups = ["cancellations", "returns", "refunds", "fulfillments"] as const;
 export type ChangeGroup = (typeof changeGroups)[number];
 
-/** An edit of metadata moves neither goods nor money, so a restore drops it. */
+/**
+ * The changes of an order that a restore applies again. Metadata edits are left out: they move neither goods nor money.
+ */
 export type CarriedChange =
   | Exclude<RecordedEvent, { readonly kind: "order-changed" }>
   | ValueOf<typeof unitsReturned | typeof orderCancelled>;
@@ -43,29 +46,35 @@ interface CarryContext {
   /** The restored market, and the order as it is there now. */
   readonly market: Market;
   readonly state: OrderState;
-  /** All changes of the original command. */
+  /** All changes that the original command recorded, including the one that is being copied. */
   readonly changes: readonly AnyChange[];
-  /** The position of the change's `target` in the restored market, if it exists there. */
+  /** The position, in the restored market, of the earlier change that this change refers to, if it exists there. */
   readonly target: Position | undefined;
 }
 
 interface Copy {
   /** Absent if no part of the change can be applied to the restored order. */
   readonly command?: OrderCommand | undefined;
-  /** Whether the command has the whole effect of the original. */
+  /** Whether `command` reproduces the original change completely. */
   readonly isExact: boolean;
 }
 
 interface Carrier<Change> {
   readonly group: ChangeGroup;
-  /** The position of the earlier change that this one refers to. `source`: the order in the market that has both. */
+  /**
+   * Returns the position of the earlier change that `change` refers to, such as the refund that it reverses. `source`
+   * is the order in the market that recorded both changes.
+   */
   target?(change: Change, source: OrderState): Position | undefined;
-  /** The location that the command needs. */
+  /** Returns the name of the stock location that the copied command refers to, if any. */
   location?(change: Change): string | undefined;
   copy(change: Change, context: CarryContext): Copy;
 }
 
-/** Returns the texts, unless the restored market has erased their customer. */
+/**
+ * Returns an event's personal texts, such as a tracking text, or undefined if the restored market has erased the
+ * customer.
+ */
 export const unlessErased = <Texts extends PersonalRow>(texts: Texts | undefined, { order }: OrderState) =>
   texts?.customer === order.customer ? texts : undefined;
 
@@ -80,7 +89,8 @@ function copyFulfillment(change: RecordedEvent<"order-fulfilled">, { market, sta
   const lines = fitting.filter(hasUnits);
   if (lines.length === 0) return { isExact: false };
   const tracking = unlessErased(change.texts, state)?.tracking;
-  // The restore may have dropped the delivery to that shelf. The parcel then counts as shipped from where it is booked.
+  // The restore may have dropped the delivery that stocked the parcel's location. The parcel then ships from the
+  // locations at which the restored market has committed its units.
   const location = change.location && findLocation(market, change.location)?.name;
   const isThere = location !== undefined && !shelfRefusal(market, packParcel(market, state, lines, location));
   return {
@@ -164,7 +174,10 @@ interface ReturnedUnits {
   readonly state: "fulfilled" | "unfulfilled";
 }
 
-/** A return without units is a refund. */
+/**
+ * Builds a `return-units` command, or a `refund` command if no units come back. Returns undefined if there is no money
+ * to refund either.
+ */
 function returnOrRefund(
   units: readonly ReturnedUnits[],
   fields: { readonly order: OrderNumber; readonly refundMinor: number; readonly restock: boolean },
@@ -179,7 +192,7 @@ function returnOrRefund(
 function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: CarryContext): Copy {
   const all = orderUnits(state);
   const units = change.lines.map(({ line, quantity, fulfilled }): ReturnedUnits => {
-    // If their fulfilment was undone, the returned units count as unshipped.
+    // If the fulfillment of the returned units was undone, they count as unshipped.
     const isShipped = fulfilled && (all[line]?.fulfilled.length !== 0 || all[line]?.hasShippedReturns);
     const meant = isShipped ? "fulfilled" : "unfulfilled";
     return { line, quantity: Math.min(quantity, countUnits(all[line]?.[meant] ?? [])), state: meant };
@@ -188,9 +201,10 @@ function copyReturn(change: ValueOf<typeof unitsReturned>, { market, state }: Ca
   const paidMinor = refundOfReturn(state.order, change);
   const refundMinor = Math.min(paidMinor, refundableAmount(state));
   const location = change.lines[0]?.location;
-  // Units that were kept off sale must not go on sale because their location is missing.
+  // If the return's location no longer exists, do not restock: units that were kept off sale there would go on sale.
   const hasLocation = location === undefined || findLocation(market, location) !== undefined;
-  // Two markets that ran at once may have given the replacement's number to different orders.
+  // If two markets ran at once, the replacement order's number may belong to a different order here. Then drop the link
+  // to it.
   const keepsExchange = exchangedFor === undefined || !hasOrder(market, exchangedFor);
   const command = returnOrRefund(units, {
     ...{ order, refundMinor, restock: change.restocked && hasLocation },
@@ -211,7 +225,8 @@ function copyCancellation(change: ValueOf<typeof orderCancelled>, { state, chang
       command: { kind: "cancel", order, ...(writeOff && { writeOff }) },
       isExact: refundMinor === refundableAmount(change),
     };
-  // Another market has shipped units. Only the others come back, but the buyer has got all the money.
+  // Another market has shipped some of the order's units, so it cannot be cancelled. Return only the unshipped units,
+  // and record the full refund that the buyer received.
   const unshipped = all.map(
     ({ unfulfilled }, line): ReturnedUnits => ({
       line,

@@ -1,6 +1,7 @@
 /**
- * The features of a market. Add a new one at the end: their order decides in which order they act at a tick, and how a
- * state is encoded. A folder may have several descriptors, so that each keeps its position.
+ * The list of all features. Add a new one at the end: the order of the list decides in which order features run at a
+ * tick, and how the state is encoded. One folder may export several features, so that a later addition can go at the
+ * end.
  */
 import { access } from "../features/access/feature.ts";
 import { customers } from "../features/customers/feature.ts";

@@ -42,7 +42,7 @@ export const goods: MarketDefinition = {
   ],
 };
 
-/** Applies commands to one market and keeps every returned row, as a store would. */
+/** A market for tests. It applies commands and keeps every row that they write, as a store would. */
 export class Shop {
   readonly market: Market;
   readonly orders: OrderRow[] = [];
@@ -57,7 +57,7 @@ export class Shop {
   lastItems: readonly ItemRow[] = [];
   readonly #known = new StoredRowCache(schema);
 
-  /** The market continues with the orders, the journal and the answers of `before`. */
+  /** Pass `before` to start with the orders, the journal and the stored replies of another `Shop`. */
   constructor(market: Market = emptyMarket(), before?: Shop) {
     this.market = market;
     if (before === undefined) return;
@@ -86,7 +86,7 @@ export class Shop {
     return this.tables.get(name) as KeyedRows<Row>;
   }
 
-  /** An order with everything that has happened to it, put together from the kept rows. */
+  /** Returns an order with its cancellation, returns and events, assembled from the rows written so far. */
   orderState(number: number): OrderState {
     const isOwn = (row: { readonly order: number }): boolean => row.order === number;
     const order = present(findOrder(this.orders, number), `order ${number}`);
@@ -96,7 +96,7 @@ export class Shop {
     );
   }
 
-  /** Apply one command as a separate entry. */
+  /** Applies one command as a log entry of its own, and returns the reply. */
   runOne(command: Command): Reply {
     const [reply] = this.run([command]).replies;
     if (reply === undefined) throw new Error("a command without a reply");
@@ -152,13 +152,13 @@ export function withItems(rows: RowChanges, items: readonly ItemRow[]): RowChang
   return { ...rows, tables: [...others, { table: itemsTable.name, removed: [], rows: items }] };
 }
 
-/** Find an item's row by id, sku or name, ignoring the case of A–Z. */
+/** Finds an item's row by id, SKU or name, ignoring the case of A–Z. */
 export function findItem(market: Market, reference: ItemReference): ItemRow | undefined {
   const item = lookUpItem(market, reference);
   return item === undefined ? undefined : itemRow(item);
 }
 
-/** A market with `definition` at position 1 and session 2 open. */
+/** Creates a test market from `definition` (position 1), and opens a session whose id is 2. */
 export function openShop(definition: MarketDefinition = goods, rules: number = latestRules): Shop {
   const shop = new Shop();
   shop.run([{ kind: "found", rules, definition }, { kind: "open-session" }]);

@@ -1,4 +1,4 @@
-/** What the listed features offer to a market's operator: subcommands, settings, events and metrics. */
+/** Collects the subcommands, settings, events and metrics that the features declare for operators. */
 
 import type { EventKind, EventOf } from "../lib/event.ts";
 import type { Family } from "../lib/metric.ts";
@@ -8,7 +8,10 @@ import { features } from "./features.ts";
 /** The features in the order in which help texts list them. */
 const featuresNewestFirst: readonly Feature[] = features.toReversed();
 
-/** The entries of one table of all features, each with its key and the name of its feature. */
+/**
+ * Collects one kind of declaration, such as subcommands, from all features. Each result has its own name and its
+ * feature's name.
+ */
 function collectFromFeatures<Entry>(
   tableOf: (feature: Feature) => Readonly<Record<string, Entry>> | undefined,
 ) {
@@ -28,7 +31,7 @@ export const featureEvents = collectFromFeatures<EventKind>(({ events }) => even
 type EventsOf<F> = F extends Required<Pick<Feature, "events">> ? EventOf<F["events"]> : never;
 export type FeatureEvent = EventsOf<(typeof features)[number]>;
 
-/** The metrics of order replicas. */
+/** The gauges that features add to an order replica's metrics. */
 export const featureGauges: Readonly<Record<string, Family>> = Object.fromEntries(
   collectFromFeatures(({ gauges }) => gauges).map(({ name, help }) => [name, { type: "gauge", help }]),
 );

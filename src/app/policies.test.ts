@@ -1,4 +1,4 @@
-/** `tsc` checks the planted mistakes: it fails if a line that expects an error has none. */
+/** Type-level tests of the policy table. `tsc` fails if one of the deliberate mistakes below compiles. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ownerOnly } from "../features/access/buyer-rules.ts";

@@ -122,7 +122,7 @@ export const policies = {
     "commit-import": [protectionOnImport],
     "apply-import": [],
 
-    // Waiting lists. Most offers are made by `onStockReleased`, where a policy of `make-offers` would not run.
+    // Waiting lists. A policy added to `make-offers` would miss most offers, because `onStockReleased` makes them.
     "join-waiting-list": [hiddenItem],
     "leave-waiting-list": [],
     "make-offers": [],

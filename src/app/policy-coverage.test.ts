@@ -1,13 +1,13 @@
 /**
- * Policies wrap commands, but holds and orders also arise without the commands `hold`, `place` and `confirm-hold`. The lists
- * below say how each policy of those commands is enforced on the other paths. They follow the order of policies.ts, and
- * the type check fails until a new policy has its entry.
+ * Policies wrap commands, but other commands than `hold`, `place` and `confirm-hold` also create holds and orders. The
+ * lists below say how each policy of those three commands is enforced on these other paths. The lists follow the order
+ * of policies.ts, and the type check fails until a new policy has its entry.
  *
- * - `offer`: a waiting list makes a hold, after any command that frees units or in `make-offers`. No policy runs for that
- *   hold, so add the check to `linesFor` in features/waiting-lists/offers.ts.
+ * - `offer`: a waiting list makes a hold, after any command that frees units or in `make-offers`. No policy runs for
+ *   that hold, so add the check to `linesFor` in features/waiting-lists/offers.ts.
  * - `change-hold`: units are added to a hold.
  * - `settle-hold`: a payment confirms a hold. A late payment takes the units again; check that with `beforeRetake`.
- * - `exchange`: an order is placed for free units, or for those of an offer.
+ * - `exchange`: an order is placed for free units, or for the units of an offer.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -33,7 +33,7 @@ import { schema } from "./schema.ts";
 
 type Commands = typeof policies.commands;
 
-/** A policy of the path's own command, or a sentence that says what takes its place or why none is needed. */
+/** How a policy is enforced on another path: by a policy of that path's command, or as explained in a sentence. */
 type Enforcement<Path> = (Path extends keyof Commands ? Commands[Path][number] : never) | `${string}.`;
 
 type EntryForEachPolicy<Policies, Paths extends keyof Commands | "offer"> = {
@@ -76,7 +76,7 @@ const holdCoverage: EntryForEachPolicy<Commands["hold"], "offer" | "change-hold"
   },
 ];
 
-/** A policy that `hold` shares needs an entry above too, which covers offers and changed holds. */
+/** A policy that also wraps `hold` needs an entry in `holdCoverage` too, which deals with offers and changed holds. */
 const orderCoverage: EntryForEachPolicy<Commands["place"], "confirm-hold" | "settle-hold" | "exchange"> = [
   {
     policy: waitingListPriority,
@@ -111,7 +111,7 @@ const confirmationCoverage: EntryForEachPolicy<Commands["confirm-hold"], "settle
 holdCoverage satisfies EntryForEachPolicy<readonly [...Commands["hold"], typeof ownerOnly], "offer">;
 
 // Different policies can have the same type, so the compiler cannot check their identity.
-test("the coverage lists name the policies that the commands really have", () => {
+test("each coverage list names exactly the policies that policies.ts gives to its command", () => {
   const table: Readonly<Record<string, readonly unknown[]>> = policies.commands;
   const lists = { hold: holdCoverage, place: orderCoverage, "confirm-hold": confirmationCoverage };
   for (const [command, entries] of Object.entries(lists)) {

@@ -1,6 +1,7 @@
 /**
- * Holds, waiting lists and imports reserve or lock stock. These commands make them give way, so that a restore can
- * write off what was shipped. A generator reads the market again after each command, which the caller must have applied.
+ * A restore must write off units that were shipped after its target time, but holds, waiting lists and imports may have
+ * reserved or locked that stock. The generators here yield the commands that free it. The caller must apply each
+ * command before taking the next, because a generator reads the market again.
  */
 
 import { hasExpiredHolds } from "../features/holds/rules.ts";
@@ -18,33 +19,42 @@ export type { HoldRow };
 
 type Commands = Iterable<AnyCommand & Readonly<Record<string, unknown>>>;
 
-/** The active holds, keyed by the id as text, oldest first. The map follows later commands. */
+/** Returns the active holds, keyed by their formatted ids, oldest first. The map is live: later commands update it. */
 export const activeHolds = (market: Market): ReadonlyMap<string, HoldRow> =>
   indexOf(market, holdsTable).active.byId;
 
-/** Ends a hold that its customer no longer needs. An offer has the id of its entry, which may still be waiting. */
+/**
+ * Yields the command that releases a hold. If the id belongs to a waiting-list entry that has no offer yet, the command
+ * removes that entry.
+ */
 export function* endHold(market: Market, hold: Hash128): Commands {
   if (activeHolds(market).has(formatHash(hold))) yield { kind: "release-hold", hold };
   else if (findEntry(market, hold) !== undefined) yield { kind: "leave-waiting-list", hold };
 }
 
-/** Ends a hold. While offers are paused, the customer of an offer returns to the waiting list. */
+/**
+ * Yields the command that withdraws an active hold. If the hold is an offer and offers are paused, its customer returns
+ * to the waiting list.
+ */
 export function* withdrawHold(market: Market, hold: Hash128): Commands {
   if (activeHolds(market).has(formatHash(hold))) yield { kind: "release-holds", ids: [hold] };
 }
 
-/** An expired hold cannot be released, but keeps its units until one of these commands ends it. */
+/** Yields `expire-holds` until no expired hold has units. An expired hold cannot be released in any other way. */
 export function* endExpiredHolds(market: Market): Commands {
   while (hasExpiredHolds(market)) yield { kind: "expire-holds" };
 }
 
-/** Whether freed units could be offered at once, perhaps to the customer of a withdrawn offer. */
+/** Whether a waiting list might at once offer any freed units, perhaps to a customer whose offer was just withdrawn. */
 export const mayMakeOffers = (market: Market): boolean =>
   !areOffersPaused(market) &&
   (rowsOf(market, entriesTable).size > 0 ||
     [...activeHolds(market).values()].some(({ marks }) => marks?.isOffer));
 
-/** Finishes an accepted import and drops any other, as the market would after its start. */
+/**
+ * Yields the commands that finish an accepted import, or that discard one that is only staged, as a started market
+ * would.
+ */
 export function* endImport(market: Market): Commands {
   const importing = indexOf(market, partsTable);
   while (importing.isAccepted) yield { kind: "apply-import" };

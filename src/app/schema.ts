@@ -1,6 +1,6 @@
 /**
- * The market with all listed features: its types and encodings, and the kernel's functions for it. Processes import this
- * file, and name no feature.
+ * Assembles the features into one market, and exports its types, its encodings and the function that applies entries.
+ * Processes import this file, so that they need not import any feature.
  */
 
 import { ByteReader, ByteWriter, DecodeError } from "../lib/bytes.ts";
@@ -41,12 +41,12 @@ type FeatureTick = Extract<ListedFeature, { readonly tick: unknown }>["tick"];
 
 export type Command = (KernelCommand | ValueOf<Commands>) & { readonly by?: Actor };
 export type CommandOf<Kind extends Command["kind"]> = Extract<Command, { readonly kind: Kind }>;
-/** The commands whose answers are remembered. */
+/** The commands that carry a request id, so that a retry can get the stored reply. */
 export type IdentifiedCommand = Extract<Command, { readonly id: RequestId }>;
 export type Refusal =
   | OneOf<(Commands | Policies)["refusals"]>
   | ValueOf<Extract<ListedFeature, { readonly gate: unknown }>["gate"]["refusal"]>;
-/** What a feature's command answers. */
+/** The reply or refusal that a feature's command can produce. */
 export type Decision = OneOf<Commands["replies"]> | Refused<Refusal>;
 export type Reply =
   | Decision
@@ -58,7 +58,7 @@ export type JournalChange =
   | ValueOf<typeof actorRecorded>;
 export type FeatureQuery = OneOf<ListedFeature["queries"]>;
 
-/** The market before its first command. */
+/** Creates the state that a market has before its first command. */
 export const emptyMarket = (): Market => createMarket(schema);
 
 export const restoreMarket = (state: MarketState): Market => replaceMarket(emptyMarket(), state);
@@ -68,8 +68,8 @@ export const apply = (market: Market, batch: Batch<Command>, stored: StoredRows)
   applyBatch(schema, market, batch, stored) as ApplyResult<Reply>;
 
 /**
- * The version of the rules that the market must adopt before this command may enter the log. Older replicas could not
- * read it.
+ * Returns the rules version that the market must have adopted before this command may enter the log. Replicas that only
+ * know older versions could not decode the command.
  */
 export function requiredRules(command: AnyCommand): number {
   const { since } = schema.kindOf(command);
@@ -80,7 +80,7 @@ export function requiredRules(command: AnyCommand): number {
   );
 }
 
-/** The commands that the leader adds to a tick. */
+/** Returns the commands that features want the leader to append along with the next tick. */
 export function proposedWithTick(market: Market): readonly Command[] {
   return schema.commands.flatMap(({ name: kind, propose }) => {
     const body = propose?.(market);
@@ -104,7 +104,7 @@ export function commandText(command: AnyCommand): string {
 
 export const replyText = (reply: AnyReply): string => schema.kindOfReply(reply).describe(reply);
 
-/** Reused by every encoding. */
+/** A buffer that all encoding functions in this file reuse. */
 const scratch = new ByteWriter(4_096);
 
 function encode<T>(codec: Codec<T>, value: T): Uint8Array {
@@ -128,10 +128,10 @@ export const decodeReply = (bytes: Uint8Array): Reply => decode(schema.reply, by
 
 export const readChangeRow = schema.changeRow.read as (reader: ByteReader) => ChangeRow<JournalChange>;
 
-/** The first byte of every entry. This program refuses any other version. */
+/** The format version, which is the first byte of every entry's payload. Decoding fails for any other version. */
 const batchVersion = 2;
 
-/** A log entry's payload. A front-end encodes each command once, and the leader joins them. `at` is in Unix milliseconds. */
+/** Joins encoded commands into a log entry's payload. `at` is the leader's time in Unix milliseconds. */
 export function encodeBatch(at: number, commands: readonly Uint8Array[]): Uint8Array {
   scratch.reset();
   scratch.u8(batchVersion);
@@ -150,7 +150,8 @@ export function encodeBatch(at: number, commands: readonly Uint8Array[]): Uint8A
 
 function readBatch(reader: ByteReader): Batch<Command> {
   const version = reader.u8();
-  if (version !== batchVersion) throw new DecodeError(`unknown entry version ${version}`);
+  if (version !== batchVersion)
+    throw new DecodeError(`a log entry has the unknown format version ${version}; expected ${batchVersion}`);
   const at = reader.varint();
   const count = integer(0, reader.remaining, "a number of commands").read(reader);
   const commands: Command[] = [];
@@ -158,7 +159,7 @@ function readBatch(reader: ByteReader): Batch<Command> {
   return { at, commands };
 }
 
-/** The leader's time of an encoded batch. */
+/** Reads the leader's timestamp from an encoded batch, without decoding the commands. */
 export const batchTime = (bytes: Uint8Array): number => new ByteReader(bytes, 1).varint();
 
 export const decodeBatch = (bytes: Uint8Array): Batch<Command> => decode({ read: readBatch }, bytes);

@@ -14,7 +14,7 @@ import { encodeState } from "./state/state-codec.ts";
 const cancelled = (sequence: number) =>
   ({ kind: "cancel", id: inSession(sequence), order: orderNumber(0) }) as const;
 
-test("a cancellation that lifts a stock above its maximum is refused under rules version 1, and also when that log is replayed", () => {
+test("a cancellation that lifts the stock above its maximum is refused under rules version 1, and accepted under version 2", () => {
   const shop = openShop({ ...goods, maxQuantity: 50 }, 1);
   shop.run([order(inSession(0), "buy", named("Rope", 5)), order(inSession(1), "sell", named("Rope", 5))]);
   const refused = shop.runOne(cancelled(2));
@@ -28,7 +28,7 @@ test("a cancellation that lifts a stock above its maximum is refused under rules
   });
   shop.runOne({ kind: "adopt-rules", version: 2 });
   assert.equal(shop.runOne(cancelled(3)).kind, "cancelled");
-  // The refusal is replayed.
+  // Repeating the refused request still returns its stored refusal.
   assert.equal(shop.runOne(cancelled(2)).kind, "replayed");
 });
 
@@ -42,14 +42,14 @@ test("orders store the caller's spelling under rules version 1, and the canonica
   );
 });
 
-test("adopted rules are never replaced by older ones", () => {
+test("a command that adopts an older rules version has no effect", () => {
   const shop = openShop();
   shop.run([tick, { kind: "adopt-rules", version: 1 }]);
   assert.equal(shop.market.rules.version, latestRules);
   assert.equal(shop.market.earlierKeysUntil, 0);
 });
 
-test("rules version 1 is unchanged since its release, and no released version enables a newer rule", () => {
+test("the values of rules version 1 are as released, and rules added since are switched off in versions 1 to 8", () => {
   const released = {
     version: 1,
     answerLifetimeTicks: 2_592_000,
@@ -93,14 +93,14 @@ test("rules version 1 is unchanged since its release, and no released version en
     assert.partialDeepStrictEqual(rulesOf(version), Object.fromEntries(newer));
 });
 
-test("under rules version 1, encodings are readable by a program that knows only that version", () => {
+test("under rules version 1, the bootstrap command and the state keep their original encodings", () => {
   const found = encodeCommand({ kind: "found", rules: 1, definition: { ...goods, items: [] } });
   assert.equal(Buffer.from(found).toString("hex").slice(0, 4), "033b");
   const [bytes] = encodeState(schema, marketState(openShop(goods, 1).market), 100_000);
   assert.equal(bytes?.[0], 2);
 });
 
-test("a request has the body hash that version 0.3 stored with its idempotency key", () => {
+test("each kind of request still has the body hash that release 0.3 stored with its idempotency key", () => {
   const line = named("Lamp", 1);
   const fields = {
     ...{ ...line, id: inSession(0), side: "buy", shape: "single", lines: [line], customer: "ann", order: 0 },

@@ -1,12 +1,12 @@
 /**
- * Versioned rules: everything that affects the market's state and may differ between versions of the program.
+ * Versioned rules: the limits and behaviours that affect the market's state and may differ between releases.
  *
- * A replica that lost its database replays the log, including entries that are years old, and must reach the same
- * state as its peers. So existing rules are never edited. A change is a new version, which takes effect at the
- * command that adopts it (`adopt-rules`). The kernel and each feature have a set of rules; a market has all of them in
- * one object. versions.ts lists the versions.
+ * A replica that lost its database replays the log, including entries that are years old, and must reach the same state
+ * as its peers. So existing rules are never edited. A change is a new version, which takes effect at the command that
+ * adopts it (`adopt-rules`). The kernel and each feature declare a rule set, and `market.rules` merges them into one
+ * object. versions.ts lists the versions.
  *
- * A rule that is the same in all versions may be plain code. To change one, first add it to a set.
+ * A rule that is the same in all versions may be plain code. To change such a rule, first add it to a rule set.
  */
 import { keyLifetimeTicks } from "./values/idempotency-key-lifetime.ts";
 import {
@@ -22,7 +22,7 @@ import {
 export interface RuleSet<T extends object = object> {
   /** The values under version 1 of the rules. */
   readonly first: T;
-  /** What each later version has changed. */
+  /** The values that each later rules version changes, keyed by version. */
   readonly changes: Readonly<Record<number, Partial<T>>>;
   /** Returns this set's values under the market's current rules version. */
   of(market: { readonly rules: { readonly version: number } }): Readonly<T>;
@@ -37,11 +37,16 @@ export function ruleSet<T extends object>(
 
 export const kernelRules = ruleSet(
   {
-    /** How long answers are remembered. */
+    /** How long a reply is stored for retries. */
     answerLifetimeTicks: keyLifetimeTicks,
-    /** At this limit, the session that has been idle longest is closed; among equals, the oldest. */
+    /**
+     * Maximum number of front-end sessions. At the limit, the one that has been idle longest is closed; among equals,
+     * the oldest.
+     */
     sessionsMax: 10_000,
-    /** Above this limit, the oldest quarter of the session's answers is forgotten, as if acknowledged. */
+    /**
+     * Maximum number of stored replies in one session. Beyond it, the oldest quarter is deleted, as if acknowledged.
+     */
     sessionAnswersMax: 1_000_000,
     /** Ticks between two checks for idle sessions. */
     idleCheckTicks: 3_600,
@@ -54,29 +59,31 @@ export const kernelRules = ruleSet(
     /** Whether an item is also found by its name without superfluous white space. */
     cleansReferencedNames: false,
     /**
-     * Whether a batch has one idempotency key (`ClientKeyId`). Otherwise each order of a batch has its own. A new request
-     * in the other form is answered `too-old`, so that no request is stored under two keys.
+     * Whether a batch of orders has one idempotency key (`ClientKeyId`). Otherwise each order of a batch has its own.
+     * If set, a new request with a key in the old form is answered `too-old`, so that no request is stored under two
+     * keys.
      */
     keysCoverBatches: false,
     /** Whether changes other than orders and cancellations are recorded in the journal. */
     keepsJournal: false,
     /**
-     * If an entry's time is behind the market's by less than this, the market's time stands still, so that a sale does not
-     * open or close twice when leaders' clocks differ a little. A larger step means that a clock was wrong, and is followed.
+     * The market's time ignores backward steps of the leader's clock that are smaller than this, so that a sale does
+     * not open or close twice when leaders' clocks differ a little. A larger step means that a clock was wrong, and the
+     * market's time follows it.
      */
     clockStepMsMax: Number.POSITIVE_INFINITY,
     /** Whether a refusal for insufficient stock reports how many units are held. */
     reportsHeldUnits: false,
-    /** Whether a note is erased with the customer that its command names. */
+    /** Whether erasing a customer also erases the caller's note on a command that names that customer. */
     erasesNotesOfCommands: false,
     /** Whether items count the units that were written off. */
     countsWriteOffs: false,
     /**
-     * Whether purchases of a new variant are counted like its siblings' even while the product's per-customer limit is
-     * removed.
+     * Whether a variant that joins a product counts towards the product's purchase counts even while the product's
+     * `maxPerCustomer` is removed.
      */
     countsAllVariants: false,
-    /** Whether a like-for-like exchange may take units after their `availableUntil`. */
+    /** Whether an exchange for equivalent items, such as another size, is allowed after their `availableUntil`. */
     allowsLateExchanges: false,
   },
   {
@@ -92,7 +99,7 @@ export const kernelRules = ruleSet(
 
 export type Rules = Readonly<typeof kernelRules.first & { version: number }>;
 
-/** The rules of all sets under each version, from 1 to `latest`. */
+/** Merges the rule sets into one object for each version, from 1 to `latest`. */
 export function ruleVersions(sets: readonly RuleSet[], latest: number): readonly Rules[] {
   const versions: Rules[] = [];
   for (let version = 1; version <= latest; version++) {

@@ -21,36 +21,48 @@ export const largeMarketsSince = 3;
 export const journalSince = 4;
 
 /**
- * Customers are compared by their normalised text. Purchase counts of ended sales make room for new ones. The market's
- * time follows a clock that steps back by 30 seconds or more.
+ * From this version, customers are compared by their normalised names. Purchase counts of ended sales are evicted to
+ * make room for new ones. The market's time follows a clock that steps back by 30 seconds or more.
  */
 export const customerKeysSince = 5;
 
 /** This version adds API keys, buyers and their limits, the actor of a command, and rotation of webhook secrets. */
 export const accessSince = 6;
 
-/** This version adds products, items that use other items, locations, and changes of a hold's lines. */
+/** This version adds products, bundles, locations, and changes of a hold's lines. */
 export const stockSince = 7;
 
 /** This version adds sales with a waiting room, waiting lists, late payments, and holds of more than a day. */
 export const salesSince = 8;
 
 /**
- * A restore to an earlier moment keeps refunds, and reuses no order number or item id.
- * Releases and cancellations can write units off. Offers can be paused, and purchases end entries of waiting lists.
- * Edits and imports keep sales, limits and quotas. Products can be renamed, sales postponed, and admissions issued.
- * Items and sales figures can be hidden. Imported items store their source, and all items count their write-offs.
- * Each payment has one outcome, and a late one gets only what was held. Units added to a hold obey the caller's time limit.
- * Orders have adjustments, refunds, metadata, fulfilments and exchanges. Sold units can be committed until they are shipped.
+ * From this version:
+ * - A point-in-time restore keeps refunds, and reuses no order number or item id.
+ * - Releasing a hold or cancelling an order can write its units off.
+ * - Waiting-list offers can be paused, and a purchase removes the customer's waiting-list entry.
+ * - Edits and imports cannot take an item out of its sale, its product's limits or a shared quota.
+ * - Products can be renamed, sales postponed, and presale admissions issued.
+ * - Items and sales figures can be hidden.
+ * - Imported items store their source, and all items count their written-off units.
+ * - Each payment has one outcome, and a late payment gets only what was held.
+ * - Units that are added to a hold obey the caller's time limit.
+ * - Orders have adjustments, refunds, metadata, fulfillments and exchanges.
+ * - Sold units can be committed until they are shipped.
  */
 export const integritySince = 9;
 
 /**
- * A restore carries later shipments, refunds, returns and cancellations over, and marks them as copies. The request of a
- * dropped order that was shipped is refused.
- * Refunds can name a part of the order, and be reversed. Discounts and taxes can belong to the shipping. Fulfillments have a
- * location, and their tracking text can be corrected. Exchanges can take an offer, and even ones work after an item's sale.
- * Sales have a limit per buyer, a pacing and barriers. An item's terms can cover its bundles. An erasure ends offers.
- * Keys can have the scope `fulfill`.
+ * From this version:
+ * - A point-in-time restore applies later shipments, refunds, returns and cancellations again, and marks them as
+ *   copies.
+ * - If a restore drops an order that was shipped, a retry of its request is refused.
+ * - Refunds can name a part of the order, and can be reversed.
+ * - Discounts and taxes can apply to the shipping charge.
+ * - Fulfillments have a location, and their tracking text can be corrected.
+ * - An exchange can take a waiting-list offer. An exchange for equivalent items is allowed after their sale has ended.
+ * - Sales have a limit per buyer, a pacing and barriers.
+ * - An item's limits and sale dates can apply to the bundles that contain it.
+ * - Erasing a customer releases their waiting-list offers.
+ * - API keys can have the scope `fulfill`.
  */
 export const correctionsSince = 10;

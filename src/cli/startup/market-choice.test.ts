@@ -132,7 +132,7 @@ describe("--market", () => {
       (await refusal(file)).message,
       `${file} is not a valid market file:\n` +
         "  resource must be a word of 1 to 32 letters a to z\n" +
-        "  items[0].name is all digits, which would be an item's id; choose a name with another character",
+        "  items[0].name is all digits, which would be read as an item's id; add a letter or another character",
     );
     writeFileSync(file, JSON.stringify({ name: "x", resource: "things", items: new Array(60).fill(7) }));
     assert.match((await refusal(file)).message, /\n {2}and 190 more$/);

@@ -15,7 +15,10 @@ const [item = assert.fail(), other = assert.fail()] = goods.items.map(({ name })
 
 const outcome = (reply: Reply): string => (reply.kind === "refused" ? reply.refusal.reason : reply.kind);
 
-/** A shop market with one key. Commands get the next sequence unless they have an id. */
+/**
+ * Creates a market with access `shop` and one API key. Its `run` gives each command a new request id, unless it has
+ * one.
+ */
 function closedShop(limits: object = {}) {
   const shop = openShop();
   let sequence = 0;
@@ -46,7 +49,7 @@ function closedShop(limits: object = {}) {
 
 const place = { kind: "place", side: "buy", shape: "single", lines: [named(item, 1)] };
 
-test("a market that requires keys refuses writes without a key or with a revoked key, even retries", () => {
+test("a market that requires API keys refuses writes without a key or with a revoked key, even retries", () => {
   const { shop, key, run } = closedShop();
   const keyed = { ...place, id: { kind: "client", key: [9, 9, 9, 9], earlier: [] } };
   assert.equal(outcome(run(keyed, null)), "unauthorized");
@@ -61,7 +64,7 @@ test("a market that requires keys refuses writes without a key or with a revoked
   assert.equal(outcome(run(place, { key })), "unauthorized");
 });
 
-test("a command with an actor needs newer rules, and a retry must have the same note and buyer", () => {
+test("a command that names its caller needs rules version 6, and a retry with another note or buyer is refused", () => {
   const { key, run } = closedShop();
   const again = { ...place, id: inSession(500) };
   assert.equal(requiredRules({ ...again, by: operator }), 6);
@@ -71,7 +74,7 @@ test("a command with an actor needs newer rules, and a retry must have the same 
   assert.equal(outcome(run(again, { key, note: "a", buyer: "ann" })), "key-reused");
 });
 
-test("the number of keys is limited, and revoking a key frees a slot", () => {
+test("the number of API keys is limited, and revoking a key frees a slot", () => {
   const { shop, key, run, addKey } = closedShop();
   for (let i = 1; i < keysMax; i++) addKey();
   assert.equal(outcome(addKey()), "too-many-keys");
@@ -81,7 +84,7 @@ test("the number of keys is limited, and revoking a key frees a slot", () => {
   assert.equal(outcome(run({ kind: "change-key", key: key.id, status: "revoked" })), "key-not-found");
 });
 
-test("the access flag is applied only once for each run of `up`", () => {
+test("`up --access` is applied once per run, so repeating it does not undo a later change of the access mode", () => {
   const { shop, run } = closedShop();
   const start: Command = { kind: "start-access", access: "private", run: 7 };
   shop.run([start]);
@@ -91,7 +94,7 @@ test("the access flag is applied only once for each run of `up`", () => {
   assert.equal(accessOf(shop.market).kind, "shop");
 });
 
-test("only the buyer with exactly the hold's customer name can extend or release it", () => {
+test("a buyer can extend or release a hold only if their name matches the hold's customer exactly", () => {
   const { run, buyer, hold } = closedShop();
   const { id } = hold("ann@example.org", 60);
   const extension = { kind: "extend-hold", hold: id, ticks: 90, ticksMax: 900 };
@@ -101,7 +104,7 @@ test("only the buyer with exactly the hold's customer name can extend or release
   }
 });
 
-test("a buyer's held units are limited, and the refusal is not stored for retries", () => {
+test("a hold beyond a buyer's unit limit is refused, and the same request succeeds after earlier holds expire", () => {
   const { run, buyer, hold, wait } = closedShop({ unitsPerBuyer: 3 });
   hold("ann", 20, [named(item, 1), named(other, 1)]);
   const more = {
@@ -141,7 +144,7 @@ test("a buyer who has held an item for the time limit must wait equally long to 
   assert.equal(hold("ann", 900).seconds, 100);
 });
 
-test("a released hold's unused time is credited to the buyer, except for the current tick", () => {
+test("releasing a hold gives its unused time back to the buyer's time limit, except for the current tick", () => {
   const { shop, key, run, buyer, hold, wait } = closedShop({ secondsPerItem: 10 });
   for (let i = 0; i < 3; i++) {
     assert.equal(outcome(run({ kind: "confirm-hold", hold: hold("ann", 900).id }, { key })), "placed");
@@ -174,7 +177,7 @@ test("a buyer cannot reset an item's time limit by holding many other items", ()
   assert.partialDeepStrictEqual(hold("ann", 1).reply, { refusal: { limit: "seconds" } });
 });
 
-test("a market that requires keys refuses an anonymous request to erase a customer", () => {
+test("a market that requires API keys refuses an anonymous request to erase a customer", () => {
   const { shop } = closedShop();
   const erasure = { kind: "forget-customer", customer: "ann", orders: [], changes: [] } as const;
   assert.deepEqual(shop.run([erasure, { ...erasure, by: operator }]).replies.map(outcome), [
@@ -183,12 +186,12 @@ test("a market that requires keys refuses an anonymous request to erase a custom
   ]);
 });
 
-test("an open market has no limits for buyers", () => {
+test("a market with access `open` does not enforce the per-buyer limits on units and hold time", () => {
   const { hold } = closedShop({ kind: "open", unitsPerBuyer: 1, secondsPerItem: 5 });
   assert.deepEqual([hold("ann", 60).seconds, hold("ann", 60).seconds], [60, 60]);
 });
 
-test("a buyer's hold cannot be extended after the sale, but the shop can extend it", () => {
+test("once an item is retired or no longer on sale, the shop can extend a hold of it but the buyer cannot", () => {
   for (const [terms, reason] of [
     [{ retired: true }, "item-retired"],
     [{ availableUntil: 1 }, "not-on-sale"],
@@ -206,7 +209,7 @@ test("a buyer's hold cannot be extended after the sale, but the shop can extend 
   }
 });
 
-test("a restored key is suspended, and a revoked one stays revoked", () => {
+test("a restore suspends active API keys, and leaves revoked keys revoked", () => {
   const { shop, key } = closedShop();
   const row = rowsOf(shop.market, keysTable).get(position(key.id)) ?? assert.fail();
   const restored = (status: typeof row.status) =>

@@ -11,9 +11,15 @@ import { commandPosition, existingItemId, orderFields } from "../../market/value
 import { accessSince } from "../../market/versions.ts";
 import { accessOf } from "./tables.ts";
 
-/** At this limit, the buyer whose last hold is the oldest is evicted. */
+/**
+ * Maximum number of buyers whose hold times are tracked. At the limit, the buyer whose last hold is the oldest is
+ * evicted.
+ */
 const buyersMax = 200_000;
-/** Holds of further items are refused. If counts were evicted instead, a buyer could reset one by holding other items. */
+/**
+ * Maximum number of items whose hold time is tracked for one buyer. Holds of further items are refused: if old counters
+ * were evicted instead, a buyer could reset one by holding other items.
+ */
 export const itemsPerBuyerMax = 200;
 const evictionsPerTick = 2_000;
 
@@ -21,7 +27,7 @@ const itemHoldTime = record("a kept item", {
   id: existingItemId,
   /** The ticks charged to the buyer for this item, up to `until`. */
   used: varint(),
-  /** When the last hold of the item ends or has ended. */
+  /** The tick at which the buyer's last hold of the item ends or ended. */
   until: varint(),
 });
 export type ItemHoldTime = Described<typeof itemHoldTime>;

@@ -28,7 +28,7 @@ type LimitRefusal = ValueOf<typeof buyerLimit>;
 const [holdNotFound] = inactiveRefusals;
 const notFound = { reason: "hold-not-found" } as const;
 
-/** In an open market the limits are 0, which disables them. */
+/** Returns the per-buyer limits on held units and hold time. With access `open` both are 0, which means no limit. */
 function limitsOf(market: Market): { readonly units: number; readonly seconds: number } {
   const { kind, unitsPerBuyer: units, secondsPerItem: seconds } = accessOf(market);
   return kind === "open" ? { units: 0, seconds: 0 } : { units, seconds };
@@ -58,8 +58,8 @@ export function unitsRefusal(market: Market, buyer: string, requested: number): 
 }
 
 /**
- * Returns how many of the requested ticks the buyer may hold these items from now on. Refuses if the hold could not
- * last beyond `heldUntil`.
+ * Returns how many of the `requested` ticks the buyer's time limit allows for these items, counted from now. Returns a
+ * refusal if the hold could not last beyond the tick `heldUntil`.
  */
 function allowedTicks(
   market: Market,
@@ -98,7 +98,10 @@ function allowedTicks(
   return granted;
 }
 
-/** A bundle's components count too. Otherwise a buyer could hold a shared quota for ever by alternating between bundles. */
+/**
+ * Returns the items that a hold is charged for, including the components of its bundles. Otherwise a buyer could hold a
+ * shared component for ever by alternating between bundles.
+ */
 const heldItems = ({ lines }: HoldRow): readonly ItemId[] => [...new Set(partsOf(lines).map(({ id }) => id))];
 
 const withUsedItems = ({ id, links }: Item): readonly ItemId[] => [
@@ -111,7 +114,10 @@ function requestedItems(market: Market, { lines }: HoldCommand<"hold" | "change-
   return items.flatMap(withUsedItems);
 }
 
-/** Charges the hold's duration to its buyer. Time in which several holds have the same item is charged once. */
+/**
+ * Charges a hold's duration against its buyer's time limit. If several holds of one item overlap, that time is charged
+ * once.
+ */
 function chargeHoldTime(transaction: Transaction, buyer: string, id: Hash128): void {
   const { market } = transaction;
   const hold = activeHold(market, id);
@@ -127,8 +133,8 @@ function chargeHoldTime(transaction: Transaction, buyer: string, id: Hash128): v
 }
 
 /**
- * Credits a hold's unused time to its buyer. The current tick stays charged, or a new hold in every tick would cost
- * nothing.
+ * Gives a hold's unused time back to its buyer's time limit. The current tick stays charged; otherwise a buyer could
+ * hold an item for free by making a new hold in every tick.
  */
 function creditUnusedHoldTime(transaction: Transaction, hold: HoldRow): void {
   const { market } = transaction;
@@ -176,7 +182,9 @@ export const buyerLimits: Policy<HoldCommand<"hold">, typeof buyerLimit> = {
   },
 };
 
-/** A buyer extends only their own hold, while its items are on sale, and within their time limit. */
+/**
+ * Lets a buyer extend only their own hold, only while its items are on sale, and only within the buyer's time limit.
+ */
 export const ownerAndLimitsOnExtension: Policy<
   HoldCommand<"extend-hold">,
   typeof holdNotFound | typeof buyerLimit | (typeof saleEndedRefusals)[number]
@@ -210,7 +218,10 @@ function timeRefusal(
   return typeof granted === "number" ? undefined : granted;
 }
 
-/** Returns the command, amended with how long the buyer may hold the added units. */
+/**
+ * Adds `ticksMax` to a `change-hold` command: how long the buyer may hold the added units. Returns a refusal if the
+ * buyer has too little time left.
+ */
 function withTimeLimit(
   market: Market,
   buyer: string,
@@ -233,7 +244,7 @@ function withTimeLimit(
   return typeof ticksMax === "number" ? { ...command, ticksMax } : ticksMax;
 }
 
-/** A buyer changes only their own hold, within their limits of units and time. */
+/** Lets a buyer change only their own hold, within the buyer's limits on units and hold time. */
 export const ownerAndLimitsOnChange: Policy<
   HoldCommand<"change-hold">,
   typeof holdNotFound | typeof buyerLimit
@@ -257,7 +268,7 @@ export const ownerAndLimitsOnChange: Policy<
   },
 };
 
-/** A buyer ends only their own hold. The time that it has not used is credited to the buyer. */
+/** Lets a buyer act only on their own hold. If the command ends the hold, its unused time is credited to the buyer. */
 export const ownerOnly: Policy<AnyCommand & { readonly hold: Hash128 }, typeof holdNotFound> = {
   refusals: [holdNotFound],
   decide(transaction, command, decide) {

@@ -1,6 +1,6 @@
 /**
- * Access: what anonymous callers may do, the keys of the shop's own programs, and the limits of buyers.
- * api/routes/access/gate.ts enforces them.
+ * Access control: what anonymous callers may do, the API keys of the shop's own programs, and the per-buyer limits.
+ * Front-ends enforce these settings in api/routes/access/gate.ts.
  */
 
 import { boolean, choice, constant, list, optional, type RecordOf, record, varint } from "../../lib/codec.ts";
@@ -55,7 +55,10 @@ const commandDefaults = { since: accessSince, loads: nothing, affects: noItems, 
 
 type AccessChange = Partial<Omit<AccessRow, "hideSalesFigures">> & { readonly hideSalesFigures?: boolean };
 
-/** Front-ends learn from `changed` that their copy is outdated. */
+/**
+ * Updates the access row. Its `changed` position always advances, which tells front-ends that their cached copy is
+ * outdated.
+ */
 function storeAccess(transaction: Transaction, changes: AccessChange): AccessRow {
   const { hideSalesFigures, ...others } = { ...accessOf(transaction.market), ...changes };
   const access = {
@@ -109,7 +112,7 @@ const addKey = command({
   describe: ({ name, scopes }) => `add key ${name} for ${scopes.join(", ")}`,
 });
 
-/** A revoked key stays revoked. */
+/** Revokes or resumes an API key. A revoked key cannot be resumed. */
 const changeKey = command({
   ...commandDefaults,
   kind: "change-key",
@@ -137,7 +140,7 @@ function changeAccess(transaction: Transaction, changes: AccessChange): AccessRo
 
 const setAccess = command({
   ...commandDefaults,
-  // Front-ends of older versions must not go on answering from their caches.
+  // Invalidate every item, so that front-ends of older versions stop answering from their caches.
   affects: allItemsAffected,
   kind: "set-access",
   code: 36,
@@ -164,7 +167,10 @@ const setAccess = command({
       .join(", ")}`,
 });
 
-/** `up --access` or `--min-access`. Every front-end of that run submits it, and one that restarts must not undo a later change. */
+/**
+ * Applies `up --access` or `--min-access`. Every front-end of that run of `up` submits this command, but only the first
+ * takes effect. So a restarted front-end does not undo a later change of the access mode.
+ */
 const startAccess = command({
   ...commandDefaults,
   affects: allItemsAffected,
@@ -202,7 +208,10 @@ const accessQuery = query({
   run: (market) => [{ access: accessOf(market), keys: rowsOf(market, keysTable).all() }],
 });
 
-/** A point-in-time restore keeps the newest access mode, limits and revocations. */
+/**
+ * Returns the commands with which a point-in-time restore keeps the newest access mode, limits and revocations of API
+ * keys.
+ */
 function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
   const settingsOf = (of: Market): AccessChange => {
     const { id: _, changed: _changed, runs: _runs, ...settings } = accessOf(of);
@@ -239,9 +248,9 @@ export const access = {
       return { changed, level, rules: kind === "open" ? 1 : accessSince };
     },
     refusal: unauthorized,
-    // A front-end has checked the caller, but the command may have been under way since before a revocation.
+    // The front-end has already checked the API key, but the key may have been revoked while the command was in flight.
     admits(market, { kind, id, by }) {
-      // An erasure is the only request that has no id.
+      // `forget-customer` is the only command from a client that has no request id.
       const isRequest = id !== undefined || kind === "forget-customer";
       if (by?.key === undefined) return !isRequest || accessOf(market).kind === "open";
       return by.key.id === 0 || rowsOf(market, keysTable).get(by.key.id)?.status === "active";

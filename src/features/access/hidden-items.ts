@@ -1,7 +1,7 @@
 /**
- * For a buyer, a hidden item does not exist. These policies come first, because any other refusal would reveal it.
- * Anonymous callers need no such policy: they can send commands only to an open market. No item is hidden before
- * version 9 of the rules.
+ * Policies that make a hidden item look nonexistent to buyers. They come first in their lists, because any other
+ * refusal would reveal the item. Anonymous callers need no such policy: they can send commands only to an open market.
+ * No item is hidden before version 9 of the rules.
  */
 import type { ValueOf } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
@@ -24,7 +24,10 @@ type RefusalWithItem = Shortage | ValueOf<typeof unknownItem>;
 const namesItem = (decision: AnyDecision): decision is RefusalWithItem =>
   "reason" in decision && (decision.reason === "insufficient-stock" || decision.reason === "item-not-found");
 
-/** Restates the shortage of a hidden item in units of the requested item that uses it. */
+/**
+ * If a hidden component is short, rewrites the refusal in terms of the requested bundle, so that the component is not
+ * revealed.
+ */
 function visibleShortage(market: Market, refusal: Shortage, reference: ItemReference): Shortage {
   const item = resolveItem(market, reference);
   const use = item?.links?.uses?.find(({ id }) => id === refusal.id);
@@ -37,8 +40,8 @@ function visibleShortage(market: Market, refusal: Shortage, reference: ItemRefer
 }
 
 /**
- * Lines that would take hidden units are passed on with an id that no item has, so they meet the same checks as any unknown
- * item. Units that the hold has already can stay.
+ * Refuses a buyer's lines for hidden items as "item not found". Each such line gets an id that no item has, so it
+ * passes through the same checks as any unknown item. Units that the hold already has can stay.
  */
 export const hiddenLines: Policy<
   AnyCommand & Pick<LinesRequest, "lines"> & { readonly hold: Hash128 },

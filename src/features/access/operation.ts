@@ -1,4 +1,4 @@
-/** The subcommands, settings and events of access. */
+/** The subcommands, settings and events for access control. */
 
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { choice, integer, quoteForMessage, texts } from "../../lib/command-line/flags.ts";

@@ -1,11 +1,11 @@
-/** The replies and feed changes of the commands for keys and access. */
+/** The replies and change-feed records of the commands that manage API keys and access settings. */
 
 import { choice, type RecordOf, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
 import { refusal, reply, transient } from "../../market/state/reply.ts";
 import { type AccessRow, accessRow, keyRow, publicKeyFields } from "./tables.ts";
 
-/** The key as the API's JSON. */
+/** Formats an API key as JSON for an HTTP response. */
 export function renderKey(
   { id, name, scopes, status, at }: RecordOf<typeof publicKeyFields>,
   secret?: string,
@@ -64,7 +64,10 @@ export const keyNotFound = refusal("key-not-found", 43, {});
 export const keyRevoked = refusal("key-revoked", 44, {});
 export const tooManyKeys = refusal("too-many-keys", 42, {});
 
-/** `allowed` is the limit, and `available` its unused part. More becomes available after at most `ticks`. */
+/**
+ * Refuses a hold that exceeds a per-buyer limit. `allowed` is the limit, and `available` is its unused part. More
+ * becomes available after at most `ticks` ticks.
+ */
 export const buyerLimit = transient(
   refusal(
     "buyer-limit",

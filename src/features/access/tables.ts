@@ -20,14 +20,17 @@ import { accessSince } from "../../market/versions.ts";
 export const accessKinds = ["open", "shop", "private"] as const;
 export type AccessKind = (typeof accessKinds)[number];
 
-/** This bit is set in a leadership notice's access level while sales figures are hidden. The lower bits index `accessKinds`. */
+/**
+ * The leader sends front-ends an access level as one number. This bit is set in it while sales figures are hidden. The
+ * lower bits are an index into `accessKinds`.
+ */
 export const figuresHiddenBit = 64;
 
 export const scopes = ["read", "checkout", "stock", "admin", "fulfill"] as const;
 
-/** Maximum number of keys that are not revoked. */
+/** Maximum number of API keys that are not revoked. */
 export const keysMax = 200;
-/** Maximum number of stored keys. Beyond it, the oldest revoked key is deleted. */
+/** Maximum number of stored API keys, including revoked ones. Beyond it, the oldest revoked key is deleted. */
 export const keyRowsMax = 500;
 export const rememberedRunsMax = 64;
 export const limitMax = 1_000_000;
@@ -36,7 +39,7 @@ const limit = integer(0, limitMax, "a limit");
 
 /** These limits do not apply to an open market. The value 0 disables a limit. */
 export const limitFields = {
-  /** Maximum requests per second at one front-end. */
+  /** Maximum requests per second from one buyer, counted at each front-end. */
   requestsPerBuyer: limit,
   requestsPerAddress: limit,
   /** Maximum units in all active holds of a buyer. */
@@ -50,17 +53,17 @@ const firstAccessRow = record("the access", {
   id: integer(1, 1, "the row's id"),
   kind: choice(accessKinds),
   ...limitFields,
-  /** The position of the last change of this row or of a key. */
+  /** The position of the last command that changed this row or any API key. */
   changed: varint<Position>(),
-  /** The newest runs of `up` whose `--access` was applied, so that it is applied once. */
+  /** The ids of the latest runs of `up` that have applied their `--access` flag, so that no run applies it twice. */
   runs: list(varint(), 0, rememberedRunsMax, "a number of runs"),
 });
 export const accessRow = extendedRecord(firstAccessRow, 1, { hideSalesFigures: optional(1, constant(true)) });
 export type AccessRow = Described<typeof accessRow>;
 
 /**
- * The access settings of a market that has no row. Its limits are stored with the first change, so later versions can
- * change the defaults.
+ * The access settings of a market that has never changed them. The first change stores all limits, so later releases
+ * can change these defaults.
  */
 export const defaultAccess: AccessRow = {
   id: 1,
@@ -88,7 +91,7 @@ export const accessOf = (market: Market): AccessRow =>
 
 const keyScopes = list(choice(scopes), 1, scopes.length, "a number of scopes");
 
-/** The fields of a key that the change feed shows. */
+/** The fields of an API key that the change feed shows. */
 export const publicKeyFields = {
   /** The position of the command that added the key. */
   id: commandPosition,
@@ -113,7 +116,7 @@ export const keysTable = table({
   key: ["id"],
   problem: (rows, { position }) =>
     rows.length > keyRowsMax || rows.some(({ id }) => id > position)
-      ? "there are too many keys, or a key is newer than the state"
+      ? "the state has too many API keys, or an API key is newer than the state"
       : undefined,
   // A restore suspends the key, because it may have been revoked after the backup was taken.
   restored: (key): KeyRow => (key.status === "active" ? { ...key, status: "suspended" } : key),

@@ -1,4 +1,7 @@
-/** What the market knows of customers: how much each has bought of limited items, and how they are erased. */
+/**
+ * The customers feature. It counts how many units of limited items each customer has bought, and erases a customer's
+ * personal data on request.
+ */
 
 import { list, type ValueOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";

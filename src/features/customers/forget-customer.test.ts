@@ -12,7 +12,7 @@ const lamp = { kind: "name", name: "Lamp" } as const;
 const hold = { ticks: 9, ticksMax: 9, unitsMax: 9 } as const;
 const numbers = [0, 1, 2, 99].map((number) => orderNumber(number));
 
-test("a customer is erased from orders, holds and limits, and other customers are unaffected", () => {
+test("erasing a customer removes their name from orders, holds and purchase counts, and leaves other customers alone", () => {
   const shop = openShop();
   shop.runOne({ kind: "edit-item", id: inSession(0), item: lamp, terms: { maxPerCustomer: 3 } });
   const bought = (sequence: number, customer: string): Command => ({
@@ -56,7 +56,7 @@ test("a customer is erased from orders, holds and limits, and other customers ar
   assert.equal(formatHash(counters(shop.market).hash), shop.recomputedHash());
 });
 
-test("an order that still names an erased customer can be cancelled, and purchase counts restart at zero", () => {
+test("cancelling an order that an erasure missed does not make the customer's purchase count negative", () => {
   const shop = openShop();
   shop.runOne({ kind: "edit-item", id: inSession(0), item: lamp, terms: { maxPerCustomer: 3 } });
   const buy = (sequence: number, quantity: number): Command => ({

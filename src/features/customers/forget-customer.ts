@@ -1,11 +1,11 @@
 /**
- * Erases a customer on request: the customer's name, and the references of their orders and of their rows in personal
- * tables. The rows and the sums stay. Rows are replaced by rows without these texts, so the state hash changes, equally
- * on all replicas.
+ * Erases a customer on request. The customer's name and references are removed from their orders and from their rows in
+ * tables marked `isPersonal`. The rows themselves and all amounts stay. The state hash changes, in the same way on all
+ * replicas.
  *
- * The command lists the orders and the rows of the journal, because the market does not keep them in memory. The
- * journal then records what was erased, so that every store can find the affected rows, including rows copied from
- * another replica.
+ * The command lists the orders and journal rows to erase, because the market does not keep those in memory. The journal
+ * then records what was erased, so that every store can find the affected rows, including rows copied from another
+ * replica.
  */
 
 import type { OrderNumber, Position } from "../../lib/units.ts";

@@ -1,4 +1,7 @@
-/** Finds the items and products whose limits apply to an order line, for both checking and counting purchases. */
+/**
+ * Finds the items and products whose purchase limits apply to an order line. Used both to check limits and to count
+ * purchases.
+ */
 import type { ItemId } from "../../lib/units.ts";
 import type { StoredTerms } from "../../market/items/item-terms.ts";
 import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
@@ -8,7 +11,7 @@ import { foldName } from "../../market/values/names.ts";
 /** An item's id, or a product's case-folded name. */
 export type LimitKey = ItemId | string;
 
-/** An item or a product that has terms. */
+/** An item or a product that has terms of sale, such as a purchase limit. */
 export interface LimitSubject {
   readonly key: LimitKey;
   readonly terms: StoredTerms;
@@ -26,8 +29,8 @@ function addSubjects(subjects: LimitSubject[], item: Item): void {
 }
 
 /**
- * Returns the line's item and its product, then the components whose terms cover bundles and their products, without
- * duplicates.
+ * Returns the items and products whose terms of sale apply to an order line, without duplicates. The line's item and
+ * its product come first. Then follow the components whose terms also apply inside bundles, and their products.
  */
 export function limitSubjectsOf(market: Market, { id, uses = [] }: OrderLine): readonly LimitSubject[] {
   const subjects: LimitSubject[] = [];
@@ -36,7 +39,11 @@ export function limitSubjectsOf(market: Market, { id, uses = [] }: OrderLine): r
   return subjects;
 }
 
-/** Each variant has its own `countedSince`, because it may have joined its product later. */
+/**
+ * Whether `item` is the subject itself or, for a product, one of its variants. With `takenAt`, its purchases must also
+ * have been counted at that position. Each variant has its own `countedSince`, because it may have joined its product
+ * later.
+ */
 function belongsTo({ item: own, product }: LimitSubject, item: Item, takenAt: number | undefined): boolean {
   const link = item.links?.product;
   if (product === undefined ? item !== own : link?.name !== product) return false;
@@ -45,9 +52,9 @@ function belongsTo({ item: own, product }: LimitSubject, item: Item, takenAt: nu
 }
 
 /**
- * Returns how many units of the limited item or product one unit of the line contains. A pack that is a variant of the
- * same product as its contents counts as these contents. With `takenAt`, an item counts only if its purchases were
- * being counted at that position.
+ * Returns how many units one unit of the line counts against the subject's purchase limit. A pack that is a variant of
+ * the same product as its contents counts only as those contents. With `takenAt`, an item counts only if its purchases
+ * were being counted at that position.
  */
 export function limitedUnitsPerUnit(
   market: Market,

@@ -27,7 +27,7 @@ function limitedShop(rules?: number) {
 
 const spellings = ["a@example.org", " a@example.org ", "A@example.org"];
 
-test("all spellings of a customer share one limit, and orders keep the original spelling", () => {
+test("all spellings of a customer's name share one purchase limit, and orders keep the original spelling", () => {
   const { shop, buy, cancel } = limitedShop();
   assert.deepEqual(
     spellings.map((customer) => buy("Lamp", customer)),
@@ -41,7 +41,7 @@ test("all spellings of a customer share one limit, and orders keep the original 
   assert.equal(buy("Lamp", "A@example.org"), "placed");
 });
 
-test("rules version 4 counts each spelling separately, and adopting version 5 adds the counts up", () => {
+test("rules version 4 counts purchases per spelling of a customer's name, and adopting version 5 merges the counts", () => {
   const { shop, buy, cancel } = limitedShop(4);
   for (const customer of spellings) assert.equal(buy("Lamp", customer, 2), "placed");
   shop.runOne({ kind: "adopt-rules", version: 5 });
@@ -54,7 +54,7 @@ test("rules version 4 counts each spelling separately, and adopting version 5 ad
   assert.equal(buy("Lamp", "A@EXAMPLE.ORG"), "placed");
 });
 
-test("an erasure finds every spelling, also from before rules version 5", () => {
+test("from rules version 5, erasing a customer finds every spelling of the name, even in orders placed earlier", () => {
   for (const [rules, left] of [
     [4, spellings.slice(0, 2)],
     [5, []],
@@ -72,7 +72,7 @@ test("an erasure finds every spelling, also from before rules version 5", () => 
   }
 });
 
-test("a full table of purchase counts evicts only the counts of ended sales", () => {
+test("a full table of purchase counts refuses new customers, until a tick evicts the counts of an item whose sale has ended", () => {
   const endings: TermsChange[] = [{ retired: true }, { maxPerCustomer: null }, { availableUntil: at }];
   for (const ending of endings) {
     const { shop, setTerms, buy } = limitedShop();

@@ -19,13 +19,18 @@ import { type LimitKey, limitedUnitsPerUnit, limitSubjectsOf } from "./limit-sub
 
 export const customerRules = ruleSet(
   {
-    /** Maximum number of purchase counts over all items with `maxPerCustomer`. Beyond it, new customers are refused. */
+    /**
+     * Maximum number of purchase counts, each for one customer and one limited item or product. At the maximum,
+     * purchases that need a new count are refused.
+     */
     purchaseCountsMax: 250_000,
-    /** Above this number of purchase counts, each tick evicts the counts of ended sales. */
+    /**
+     * Above this number of purchase counts, each tick evicts the counts of items that are no longer sold or limited.
+     */
     purchaseCountsKept: Number.POSITIVE_INFINITY,
     /**
-     * Whether limits and erasure compare customers by their keys (market/values/customer-key.ts). Otherwise they
-     * compare the exact text.
+     * Whether purchase limits and erasure compare customer names in normalised form (market/values/customer-key.ts).
+     * Otherwise they compare the exact text.
      */
     comparesCustomerKeys: false,
   },
@@ -60,7 +65,7 @@ export const purchasesTable = table({
   key: ["item", "customer"],
 });
 
-/** Returns the string that identifies the customer under the current rules. */
+/** Returns the string that identifies a customer: the normalised name, or under older rules versions the exact name. */
 export function customerId(market: Market, customer: string): string {
   return customerRules.of(market).comparesCustomerKeys ? customerKey(customer) : customer;
 }
@@ -80,7 +85,8 @@ export const isPurchaseTableFull = (market: Market): boolean =>
 
 function addUnits(transaction: Transaction, limited: LimitKey, customer: string, more: number): void {
   const units = (rowsOf(transaction.market, countsOf(limited)).get(limited, customer)?.units ?? 0) + more;
-  // A count may have been reset since the units were taken, after an erasure or the end of a sale.
+  // The result can be negative if the count was reset after the units were taken, by an erasure or at the end of a
+  // sale.
   if (units <= 0) removeRows(transaction, countsOf(limited), limited, customer);
   else if (typeof limited === "number")
     putRow(transaction, purchasesTable, { item: limited, customer, units });
@@ -88,9 +94,9 @@ function addUnits(transaction: Transaction, limited: LimitKey, customer: string,
 }
 
 /**
- * Counts the units that a customer has bought or reserved, or given back if `sign` is -1. A limit counts only units
- * that were taken after it was set; `since` is the position at which the units were taken. With `countedAt`, limits
- * that existed at that position are left out, because they have already counted these units.
+ * Adds the units of `lines` to a customer's purchase counts, or subtracts them if `sign` is -1. `since` is the position
+ * at which the customer took the units; limits that were set later do not count them. With `countedAt`, limits that
+ * existed at that position are skipped, because they have already counted these units.
  */
 export function countLines(
   transaction: Transaction,
@@ -133,7 +139,7 @@ export function forgetEndedProduct(transaction: Transaction, name: string): void
     removeRows(transaction, productPurchasesTable, product);
 }
 
-/** Moves the counts of a product whose variants have just got a new name. */
+/** Moves a product's purchase counts to its new name, after its variants have been renamed. */
 export function movePurchases(transaction: Transaction, from: string, to: string): void {
   const [former, product] = [foldName(from), foldName(to)];
   if (former === product) return;
@@ -142,7 +148,10 @@ export function movePurchases(transaction: Transaction, from: string, to: string
   forgetEndedProduct(transaction, former);
 }
 
-/** Adds up the counts of all spellings of each customer, when the market begins to compare their keys. */
+/**
+ * Merges the purchase counts of all spellings of each customer's name. Runs when the market adopts the rules version
+ * that normalises names.
+ */
 export function mergePurchases(transaction: Transaction): void {
   const misspelled = rowsOf(transaction.market, purchasesTable).all(
     ({ customer }) => customer !== customerKey(customer),
@@ -154,8 +163,9 @@ export function mergePurchases(transaction: Transaction): void {
 }
 
 /**
- * When the table is nearly full, forgets the counts of items that limit nobody any more, the oldest items first. Other
- * counts are kept, because a sale may be opened again, or only seem to have ended by a wrong clock.
+ * When the table of purchase counts is nearly full, deletes the counts of items that are retired, past their sale date
+ * or no longer limited, oldest items first. It deletes no more than needed, because a sale may reopen, or may only seem
+ * to have ended because a clock is wrong.
  */
 export function forgetEndedSales(transaction: Transaction): void {
   const { market } = transaction;

@@ -1,4 +1,4 @@
-/** The command line for customers. */
+/** Declares the subcommand `forget-customer`. */
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
 
 export const customerSubcommands = {

@@ -1,4 +1,7 @@
-/** Changes the metadata of an active hold. Its version stays, so a payment that is under way still buys it. */
+/**
+ * Changes the metadata of an active hold. The hold's version does not change, so a payment in progress can still
+ * confirm it.
+ */
 
 import { command, noItems, nothing } from "../../market/core/command.ts";
 import { putRow, recordChange } from "../../market/state/transaction.ts";

@@ -1,6 +1,6 @@
 /**
- * Replaces the lines of a hold in one step. Units that stay keep their price and their location. Only added units are
- * checked, as if the dropped ones were free already. So a buyer can swap a size without racing others.
+ * Replaces the lines of a hold atomically. Units that stay keep their price and their location. Only the added units
+ * are checked, as if the removed units were already free. So a buyer can swap a size without racing other buyers.
  */
 
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
@@ -87,7 +87,10 @@ export function changeHold(
   return { kind: "hold", hold: changed };
 }
 
-/** Only a waiting-list offer can be shortened. Other holds have a requested duration, on which a payment may rely. */
+/**
+ * Whether the market may shorten a hold. That is allowed only for a waiting-list offer that was never extended. Other
+ * holds last as long as the client requested, and a payment may rely on that.
+ */
 export const canBeShortened = ({ marks, extended }: HoldRow): boolean =>
   marks?.isOffer === true && extended === undefined;
 
@@ -101,7 +104,10 @@ function expiryAfterAdding(
   return canBeShortened(hold) ? ticks(latest) : { reason: "hold-cannot-grow", ticks: ticksMax };
 }
 
-/** Assigns the held units to the requested lines of the same item, in order. Unassigned units are dropped. */
+/**
+ * Assigns the units that a hold already has to the requested lines of the same item, in order. Returns the leftover
+ * units as `dropped`.
+ */
 function matchLines(
   market: Market,
   held: readonly OrderLine[],
@@ -126,7 +132,10 @@ function matchLines(
   return { matches, dropped: rest.filter(({ quantity }) => quantity > 0) };
 }
 
-/** A hold that must not be split takes added units from the location of its existing units. */
+/**
+ * Decides from which locations added units may come. If the hold must come from one location, that is the location of
+ * its existing units.
+ */
 function sourcingOf({ sourcing }: HoldRow, kept: readonly OrderLine[]): Sourcing | undefined {
   const part = sourcing?.isWhole ? partsOf(kept).find(({ isUnstocked }) => !isUnstocked) : undefined;
   return part === undefined ? sourcing : { isWhole: true, from: [part.location ?? defaultLocation] };
@@ -147,7 +156,7 @@ function sizeRefusal(market: Market, hold: HoldRow, lines: readonly OrderLine[])
   return growthRefusal(market, hold, { ...hold, lines });
 }
 
-/** Refuses a change that needs more room than the market has left for holds. */
+/** Refuses a change of a hold that would exceed the market's limit on the total lines of active holds. */
 export function growthRefusal(
   market: Market,
   before: HoldRow,

@@ -26,8 +26,8 @@ export const holdChangedRefusal = (hold: HoldRow): HoldChangedRefusal => ({
 });
 
 /**
- * A client that gives no version expects the hold's first version, so it cannot pay for lines that have changed without
- * its knowledge.
+ * Refuses if the hold's version or total is not what the client expects. A client that sends no version expects version
+ * 1, so it cannot pay for lines that changed without its knowledge.
  */
 export function versionRefusal(
   hold: HoldRow,
@@ -46,7 +46,7 @@ export function confirmationRefusal(hold: HoldRow, request: Confirmation): Misma
     : { ...holdChangedRefusal(hold), grandTotalMinor };
 }
 
-/** Records the order of a hold, whose units have been moved as `lines`. */
+/** Creates the order for a confirmed hold. The caller has already moved the stock, as `lines` describes. */
 export function addOrderFromHold(
   transaction: Transaction,
   hold: HoldRow,

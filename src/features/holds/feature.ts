@@ -1,4 +1,7 @@
-/** Holds reserve units for a buyer, who may confirm them later. rules.ts has the decisions. */
+/**
+ * The holds feature: a hold reserves units for a buyer, who may confirm it later. This file declares the commands, and
+ * rules.ts decides them.
+ */
 
 import { varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
@@ -60,7 +63,10 @@ import { holdRow, holdsTable, sizeOf } from "./tables.ts";
 
 const common = { since: journalSince, from: "client", loads: nothing, work: unknownLinesWork } as const;
 
-/** If more lines expire at once, it is cheaper to drop all cached items than to list them. */
+/**
+ * If more hold lines than this expire at once, it is cheaper to invalidate all cached items than to list the affected
+ * ones.
+ */
 const expiredLinesMax = 2_000;
 
 export function affectsHeld({ hold }: { readonly hold: Hash128 }, writeSet: WriteSet): void {
@@ -86,7 +92,10 @@ function affectsExpired(writeSet: WriteSet): void {
   else for (const { id } of lines) writeSet.items.add(id);
 }
 
-/** A withdrawn offer returns to its waiting list, and any later command may offer it again. */
+/**
+ * The write set of commands that can withdraw an offer: all items. The offer returns to its waiting list, and any later
+ * command may offer its units again.
+ */
 function affectsWithdrawn(_: unknown, writeSet: WriteSet): void {
   writeSet.all = true;
   writeSet.forecast.relinks++;
@@ -184,7 +193,7 @@ const revise = command({
     affectsHeld(request, writeSet);
     affectsLines(request, writeSet);
     writeSet.forecast.revised.push(request.hold[0]);
-    // The change may shorten an offer.
+    // Adding units to a waiting-list offer may make it expire earlier.
     if (indexOf(writeSet.market, holdsTable).find(request.hold)?.marks?.isOffer)
       writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, 1);
   },
@@ -236,7 +245,7 @@ const holdQuery = query({
   run: (market, { hold }) => [currentHold(market, hold) ?? []].flat(),
 });
 
-/** Lists the active holds that were made after a position. */
+/** Lists up to `limit` active holds that match the filter and were made after the position `after`. */
 const listQuery = query({
   kind: "holds",
   code: 54,

@@ -54,7 +54,7 @@ function stockOf(shop: Shop, name = "Lamp"): readonly (number | undefined)[] {
 
 const reasonOf = (reply: Reply): string => (reply.kind === "refused" ? reply.refusal.reason : reply.kind);
 
-test("held units cannot be bought, and a confirmed hold is an order at the held price", () => {
+test("held units cannot be bought by others, and confirming the hold creates an order at the held price", () => {
   const shop = openShop();
   const made = shop.runOne(hold(0, first, 5, named("Lamp", 10), named("Rope", 2)));
   assert.ok(made.kind === "hold");
@@ -77,7 +77,7 @@ test("held units cannot be bought, and a confirmed hold is an order at the held 
   assert.deepEqual(shop.rowsOf(holdsTable).get(made.hold.position)?.end?.how, "confirmed");
 });
 
-test("a released hold returns its units, once", () => {
+test("releasing a hold returns its units to stock, and a second release is refused", () => {
   const shop = openShop();
   shop.runOne(hold(0, first, 5, named("Lamp", 4), named("lamp", 3)));
   assert.deepEqual(stockOf(shop), [3, 7, 0, 10]);
@@ -101,7 +101,7 @@ test("a hold lasts for at least the requested time, and cannot be confirmed afte
   assert.equal(shop.orders.length, 1);
 });
 
-test("a hold can be extended up to its limit, and is never shortened", () => {
+test("a hold can be extended up to its maximum duration, and an extension never shortens it", () => {
   const shop = openShop();
   shop.run([hold(0, first, 2, named("Lamp", 1)), tick, tick]);
   const refused = shop.runOne(extension(1, first, 9));
@@ -136,7 +136,7 @@ test("a retried request returns the original hold, although it carries a new hol
   assert.equal(shop.runOne({ ...command, ticks: 4 }).kind, "key-reused");
 });
 
-test("a repeated request gets the first answer, although the limits have changed", () => {
+test("repeating a hold or an extension returns the stored reply, even if the operator's hold limits have changed", () => {
   const shop = openShop();
   const command = { ...hold(0, first, 3, named("Lamp", 1)), id: underKey(7) };
   const longer = { ...extension(0, first, 9), id: underKey(8) } as const;
@@ -163,7 +163,7 @@ test("held units count as stock for the restock rule and the stock maximum", () 
   );
 });
 
-test("many holds expire in several commands, and old ones are forgotten", () => {
+test("when many holds expire at once, each command ends only some of them, and ended holds are later evicted", () => {
   const shop = openShop();
   shop.overrideRules({
     expiredLinesPerCommand: 2,
@@ -185,7 +185,7 @@ test("many holds expire in several commands, and old ones are forgotten", () => 
   assert.equal(formatHash(counters(shop.market).hash), shop.recomputedHash());
 });
 
-test("metadata that is added later counts towards the market's limit on holds", () => {
+test("metadata that is added to a hold counts towards the market's limit on the total size of holds", () => {
   const shop = openShop(goods);
   shop.overrideRules({ activeHoldLinesMax: 1 });
   shop.runOne(hold(0, first, 5, named("Lamp", 1)));
@@ -200,14 +200,14 @@ test("metadata that is added later counts towards the market's limit on holds", 
   assert.equal(reasonOf(annotate(2, "b")), "too-many-holds");
 });
 
-test("under older rules there are no holds and no journal", () => {
+test("rules version 3 refuses holds and writes no journal", () => {
   const shop = openShop(goods, 3);
   assert.equal(reasonOf(shop.runOne(hold(0, first, 5, named("Lamp", 1)))), "too-many-holds");
   shop.run([tick, tick, tick]);
   assert.deepEqual(shop.journal, []);
 });
 
-test("a restored market has the same holds, in the same order", () => {
+test("a market restored from its state has the same active and ended holds, in the same order", () => {
   fc.assert(
     fc.property(fc.array(someCommand, { minLength: 1, maxLength: 60 }), (commands) => {
       const shop = openShop();

@@ -5,22 +5,31 @@
 import { formatHash, hash128 } from "../../lib/hash128.ts";
 import type { HoldRow } from "./tables.ts";
 
-/** Maximum number of refused payments that a hold records. Further refusals are not final. */
+/**
+ * Maximum number of refused payments that a hold records. Further payments get `too-many-payments`, which is not
+ * recorded.
+ */
 export const refusedPaymentsMax = 16;
 
 const encoder = new TextEncoder();
 
-/** Returns a 48-bit digest of the reference, salted with the hold's id. A full hash of a short reference could be inverted. */
+/**
+ * Returns a 48-bit digest of a payment's reference, salted with the hold's id. It is truncated because a short
+ * reference could be recovered from a full hash.
+ */
 export function paymentDigest({ hold }: HoldRow, reference: string): number {
   const [low, high] = hash128(encoder.encode(formatHash(hold) + reference));
   return (high >>> 16) * 2 ** 32 + (low >>> 0);
 }
 
-/** Whether the hold has become an order, or never will. */
+/** Whether a hold's outcome is final: it has become an order, or a refund is due. */
 export const hasOutcome = (hold: HoldRow | undefined): boolean =>
   (hold?.end?.order ?? hold?.marks?.refundCause) !== undefined;
 
-/** Returns why this payment was refused, if it was. A request without a reference uses the hold's reference. */
+/**
+ * Returns why the payment with this reference was refused, or undefined if it was not. The default is the hold's own
+ * reference.
+ */
 export function refusalCause(hold: HoldRow, reference = hold.reference): string | undefined {
   if (hold.marks?.refused === undefined || reference === undefined) return undefined;
   const digest = paymentDigest(hold, reference);

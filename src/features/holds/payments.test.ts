@@ -10,7 +10,7 @@ let sequence = 0;
 const id = () => inSession(sequence++);
 const holdId = (word: number): Hash128 => [word, 0, 0, 0];
 
-/** Returns the position of the release. */
+/** Makes a hold and releases it. Returns the position of the release command. */
 function holdAndRelease(shop: Shop, word: number): number {
   const hold = holdId(word);
   const limits = { ticks: 5, ticksMax: 5, unitsMax: 5 };
@@ -24,7 +24,7 @@ function settle(shop: Shop, word: number, searched = 0, recorded = 0, payment = 
   return reply.kind === "refused" ? reply.refusal.reason : reply.kind;
 }
 
-test("a hold's journal row is rejected as stale if the hold may have been settled and evicted since the lookup", () => {
+test("a late payment is refused as `hold-unloaded` if the hold may have changed and been evicted since the journal was searched", () => {
   const shop = openShop();
   shop.overrideRules({ endedHoldLinesMax: 1 });
   const recorded = holdAndRelease(shop, 1);
@@ -57,7 +57,7 @@ test("a refused payment does not extend the 30-day period for late payments", ()
   assert.equal(settle(shop, 1), "hold-not-found");
 });
 
-test("a restarted replica forgets ended holds in the same order as one that has settled them", () => {
+test("after a late payment, a restarted replica evicts ended holds in the same order as one that kept running", () => {
   const shop = openShop();
   for (const word of [1, 2, 3]) holdAndRelease(shop, word);
   settle(shop, 1);

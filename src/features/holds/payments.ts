@@ -1,9 +1,9 @@
 /**
- * Settles the payment for a hold, however late and however often it comes: it becomes one order, or a refund is due. The
- * outcome is stored with the hold.
+ * Settles the payment for a hold. However late or often the payment is reported, it has one outcome: an order, or a
+ * refund that is due. The outcome is stored with the hold.
  *
- * The market keeps ended holds in memory only for a while. For an older one, the front-end finds its newest row in the
- * journal, and the command names that row.
+ * The market keeps ended holds in memory only for a while. For an older hold, the front-end finds the hold's newest row
+ * in the journal, and the command names that row.
  */
 import { type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
@@ -60,7 +60,7 @@ const settlementBody = {
 };
 export type Settlement = RecordOf<typeof settlementBody>;
 
-/** Returns the reason why a late payment may not take these units, if there is one. */
+/** Decides whether a late payment may take an ended hold's units from stock again. Returns a refusal if not. */
 export type RetakeCheck = (
   market: Market,
   lines: readonly TakenLine[],
@@ -69,8 +69,8 @@ export type RetakeCheck = (
 type CheckedSettlement = AnyCommand & Settlement & { readonly retakeCheck?: RetakeCheck };
 
 /**
- * A policy whose check runs only if the hold has ended and its units must be taken again. The command runs the check,
- * because it must record a refusal as a refund that is due.
+ * Makes a policy for `settle-hold` whose `check` runs only if the hold has ended and its units must be taken again. The
+ * policy passes `check` to the command, because the command must record a refusal as a refund that is due.
  */
 export const beforeRetake = (check: RetakeCheck): Policy<CheckedSettlement> => ({
   refusals: [],
@@ -85,14 +85,18 @@ const holdRetaken = keyedByHold(holdChange("hold-retaken", 120, 0));
 
 const holdUnloaded = { reason: "hold-unloaded" } as const;
 
-/** Returns the hold from the journal, unless a newer state of the hold may have been evicted since the search. */
+/**
+ * Loads a hold from the journal row that the front-end found. Refuses with `hold-unloaded` if a newer state of the hold
+ * may have been evicted from memory since the front-end's search.
+ */
 function holdFromJournal(
   transaction: Transaction,
   { hold: id, searched, recorded }: Settlement,
 ): HoldRow | typeof holdUnloaded | undefined {
   const { market } = transaction;
   const [oldest] = indexOf(market, holdsTable).ended.byId.values();
-  // If no ended hold is in memory, the last one was evicted by age. Each tick of that age took at least one position.
+  // If no ended hold is in memory, the last one was evicted at least `endedHoldTicks` ticks ago, and so ended at least
+  // that many positions ago.
   const forgottenThrough = oldest?.end?.position ?? market.position - holdRules.of(market).endedHoldTicks;
   if (searched === 0 || searched < forgottenThrough) return holdUnloaded;
   const changes =
@@ -108,7 +112,7 @@ function holdFromJournal(
 const markSettled = (hold: HoldRow, reference: string | undefined): HoldRow =>
   reference === undefined ? hold : { ...hold, marks: { ...hold.marks, isSettled: true } };
 
-/** Describes the components of one unit of the line, ignoring their locations. */
+/** Returns a string that identifies the components of one unit of the line, ignoring their locations. */
 const contentsOf = ({ from, uses = [] }: OrderLine): string =>
   [from?.length === 0, ...uses.map(({ id, units }) => `${id}×${units}`).sort()].join();
 
@@ -128,7 +132,10 @@ function reallocateLines(
     : { reason: "contents-changed" };
 }
 
-/** Takes the units again, at the hold's prices. The order, or else the hold, gets the payment's reference. */
+/**
+ * Handles a late payment: takes the ended hold's units again and places the order at the hold's prices, or else records
+ * that a refund is due. The payment's reference is stored in the order or, for a refund, in the hold.
+ */
 function retakeEndedHold(
   transaction: Transaction,
   hold: HoldRow,
@@ -159,7 +166,10 @@ function retakeEndedHold(
   return placed;
 }
 
-/** Decides the hold's outcome, or repeats it. `payment`: the digest that is stored with a new outcome. */
+/**
+ * Decides a hold's outcome, or returns the outcome that it already has. `payment` is the digest to store with a new
+ * outcome.
+ */
 function settleHold(transaction: Transaction, found: HoldRow, request: CheckedSettlement, payment?: number) {
   const { market } = transaction;
   const { reference } = request;
@@ -176,7 +186,10 @@ function settleHold(transaction: Transaction, found: HoldRow, request: CheckedSe
   return retakeEndedHold(transaction, paid(hold), end, request);
 }
 
-/** A second payment is answered with the first payment's order, unless a restore has dropped that order. */
+/**
+ * Returns the answer for a payment that must be refunded. A second payment gets the number of the first payment's
+ * order, unless a restore has dropped that order.
+ */
 function refundAnswer(hold: HoldRow, cause: string) {
   const { end, marks } = hold;
   if (cause === "hold-changed") return holdChangedRefusal(hold);
@@ -185,7 +198,10 @@ function refundAnswer(hold: HoldRow, cause: string) {
   return { reason: "refund-due", cause } as const;
 }
 
-/** A payment that is already decided gets the same outcome, whatever amount and version the retry names. */
+/**
+ * Settles one payment. A payment that was settled before gets the same outcome, whatever amount and version the retry
+ * names.
+ */
 function settlePayment(transaction: Transaction, hold: HoldRow, request: CheckedSettlement) {
   const { reference } = request;
   const earlier = refusalCause(hold, reference);
@@ -194,7 +210,8 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   if (reference === undefined || !holdRules.of(transaction.market).keepsPayments)
     return changed ?? settleHold(transaction, hold, request);
   const payment = paymentDigest(hold, reference);
-  // An outcome without a payment digest may belong to this payment. The client decides by the order's reference.
+  // If the hold's outcome has no payment digest, assume that it belongs to this payment. The client can tell from the
+  // order's reference.
   const { payment: first = payment, refundCause, refused = [] } = hold.marks ?? {};
   if (hasOutcome(hold) ? first === payment : changed === undefined)
     return settleHold(transaction, hold, request, payment);

@@ -1,4 +1,7 @@
-/** Records that a payment must be refunded. That is final, because the shop pays the money back. So a restore keeps it. */
+/**
+ * The change that records that a payment must be refunded. The shop then pays the money back, which cannot be undone,
+ * so a point-in-time restore keeps this change.
+ */
 
 import { type Codec, optional, record, type ValueOf } from "../../lib/codec.ts";
 import { ticks } from "../../lib/units.ts";
@@ -39,7 +42,10 @@ export const refundDue = keyedByHold(
 
 const paymentReference = record("a payment", { payment: optional(1, text("a reference")) });
 
-/** The payment's reference is inside the row, so that it is erased with the customer. */
+/**
+ * Encodes a hold together with a payment's reference. The reference is part of the hold's row, so that erasing the
+ * customer removes it too.
+ */
 const holdWithPayment: Codec<HoldRow & { readonly payment?: string }> = {
   write(writer, row) {
     holdRow.write(writer, row);
@@ -48,7 +54,10 @@ const holdWithPayment: Codec<HoldRow & { readonly payment?: string }> = {
   read: (reader) => ({ ...holdRow.read(reader), ...paymentReference.read(reader) }),
 };
 
-/** Records the refund of the hold's last refused payment. The hold's own outcome does not change. */
+/**
+ * The change that records that the hold's latest refused payment must be refunded. The hold's own outcome does not
+ * change.
+ */
 export const paymentRefused = keyedByHold(
   change({
     kind: "payment-refused",
@@ -71,7 +80,7 @@ const latePaymentTicksMax = 30 * 24 * 60 * 60;
 export const latePaymentDeadline = ({ marks }: HoldRow, end: HoldEnd): number =>
   marks?.retakeBefore ?? end.tick + latePaymentTicksMax + 1;
 
-/** The new position and tick keep the hold in memory, like one that has just ended. */
+/** Moves a hold's end to the current position and tick, so that the hold stays in memory as if it had just ended. */
 export const renewedEnd = (market: Market, end: HoldEnd): HoldEnd => ({
   ...end,
   position: market.position,
@@ -107,14 +116,20 @@ export function refusePayment(
   evictOldestEndedHolds(transaction);
 }
 
-/** No row may be newer than the market. The hold's ticks move together, so that its `expiresAt` stays. */
+/**
+ * Adapts a hold to a restored market, in which no row may be newer than the market itself. `tick` and `expires` move
+ * back together, so that the hold's `expiresAt` does not change.
+ */
 function restoredHold(market: Market, hold: HoldRow, position = market.position): HoldRow {
   const ahead = Math.max(0, hold.tick - market.ticks);
   const expires = ticks(Math.max(0, hold.expires - (hold.extended === undefined ? ahead : 0)));
   return { ...hold, position, tick: ticks(hold.tick - ahead), expires };
 }
 
-/** In the restored market the hold may be active, ended, forgotten or not yet made. */
+/**
+ * Records again a refund that a point-in-time restore dropped. In the restored market the hold may be active, ended,
+ * evicted or not yet made.
+ */
 export const keepRefund = command({
   kind: "keep-refund",
   code: 127,
@@ -133,7 +148,7 @@ export const keepRefund = command({
   problem: ({ refunded: { end, marks }, refused }) =>
     end === undefined ||
     (refused === undefined && (end.order !== undefined || marks?.refundCause === undefined))
-      ? "the command keeps a refund, but none is due for its hold"
+      ? "a keep-refund command names a hold for which no refund is due"
       : undefined,
   loads: nothing,
   affects: allItemsAffected,
@@ -163,7 +178,10 @@ export const finalRefund: FinalChange<ValueOf<typeof refundDue>> = {
     own.some((each) => hasOutcome(holdIn(each))) ? undefined : { kind: keepRefund.name, refunded: hold },
 };
 
-/** A hold created after the restore point keeps only its refunds. No payment can buy it. */
+/**
+ * Converts a hold that was created after the restore point into a released hold, which only records refused payments.
+ * No payment can buy it.
+ */
 function droppedHold(hold: HoldRow): HoldRow {
   const { position, at, tick } = hold.end ?? hold;
   return { ...hold, end: { how: "released", position, at, tick }, marks: { retakeBefore: 0 } };

@@ -1,4 +1,4 @@
-/** The replies and feed changes of the commands for holds. */
+/** The replies, refusals and change-feed records of the hold commands. */
 
 import { optional, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
@@ -15,7 +15,7 @@ import { metadataForApi } from "../../market/values/metadata.ts";
 import type { HoldRow } from "./tables.ts";
 import { heldUntil, holdRow, versionOf } from "./tables.ts";
 
-/** The hold as the API's JSON. */
+/** Formats a hold as JSON for an HTTP response. */
 export function renderHold(hold: HoldRow, renderer: Renderer): string {
   const { end, marks } = hold;
   const flags = marks && {
@@ -37,7 +37,10 @@ export const showHold = ({ hold }: { readonly hold: HoldRow }, renderer: Rendere
   details: `"hold":${renderHold(hold, renderer)}`,
 });
 
-/** `sign`: 1 if the units are reserved, -1 if they are given back. A confirmed hold gives them back, and its order takes them. */
+/**
+ * Declares a change of a hold. `sign` is 1 if it reserves the hold's units, -1 if it frees them, and 0 if no stock
+ * moves. A confirmation frees the units, and the order's own change takes them.
+ */
 export const holdChange = <const Kind extends string>(kind: Kind, code: number, sign: number) =>
   change({
     kind,
@@ -75,7 +78,10 @@ function netMovements(movements: readonly StockMovement[]): readonly StockMoveme
 export const holdMade = holdChange("hold-made", 4, 1);
 export const holdExtended = holdChange("hold-extended", 5, 0);
 
-/** Keys a change by its hold, so that the journal can find an ended hold or a payment that the market has forgotten. */
+/**
+ * Indexes a kind of change by hold id, so that a hold and its payments can be found in the journal after the hold has
+ * left memory.
+ */
 export const keyedByHold = <T extends { readonly hold: HoldRow }>(kind: ChangeKind<T>): ChangeKind<T> => ({
   ...kind,
   key: ({ hold }) => hold.hold,
@@ -83,10 +89,16 @@ export const keyedByHold = <T extends { readonly hold: HoldRow }>(kind: ChangeKi
 
 export const holdEnded = keyedByHold(holdChange("hold-ended", 6, -1));
 
-/** Shortens the hold's id, because the full id would let a reader of the log confirm the hold. */
+/**
+ * Names a hold in log output. Only the start of the id is shown, because anyone who knows the full id can confirm the
+ * hold.
+ */
 export const describeHold = (id: Hash128): string => `hold ${formatHash(id).slice(0, 8)}`;
 
-/** `remaining` counts the matching holds that are left for a further command. */
+/**
+ * The reply to `release-holds`. `remaining` is the number of matching holds that are still active and need another
+ * command.
+ */
 export const releasedReply = reply({
   kind: "holds-released",
   code: 53,
@@ -107,7 +119,7 @@ export const holdChanged = laterRefusal(
   { grandTotalMinor: optional(1, varint()) },
 );
 
-/** A hold was made, changed, extended or released. */
+/** The reply when a hold was made, changed, extended or released. */
 export const holdReply = reply({
   kind: "hold",
   code: 11,
@@ -117,7 +129,7 @@ export const holdReply = reply({
   describe: ({ hold }) => `${describeHold(hold.hold)}, ${hold.end?.how ?? `until tick ${hold.expires}`}`,
 });
 
-/** `ticks` is the longest remaining time for which the units can be held. */
+/** Refuses a hold or an extension that is too long. `ticks` is the longest duration from now that is allowed. */
 export const holdTooLong = refusal(
   "hold-too-long",
   16,
@@ -125,7 +137,10 @@ export const holdTooLong = refusal(
   ({ ticks }) => `${ticks} s at most`,
 );
 
-/** The hold lasts longer than the `ticks` for which this client may hold added units. */
+/**
+ * Refuses to add units, because the hold lasts longer than this client may hold new units. `ticks` is the duration that
+ * is allowed.
+ */
 export const holdCannotGrow = refusal(
   "hold-cannot-grow",
   161,
@@ -139,7 +154,7 @@ export const limitRefusals = [
   /** The market has reached its limit on holds, or another hold has this id. */
   refusal("too-many-holds", 11, {}),
   holdTooLong,
-  /** The limit applies to the total units of all lines. */
+  /** The hold has too many units, summed over all its lines. */
   refusal(
     "hold-too-large",
     22,
@@ -156,7 +171,7 @@ export const inactiveRefusals = [
   refusal("hold-confirmed", 15, { order: varint<OrderNumber>() }, ({ order }) => `${order}`),
 ] as const;
 
-/** The hold that a change shows, if any, without the reference of a refused payment. */
+/** Returns the hold that a journal change contains, if any. The reference of a refused payment is removed. */
 export function holdIn({
   hold,
 }: AnyChange & { readonly hold?: HoldRow & { readonly payment?: string } }): HoldRow | undefined {

@@ -20,7 +20,10 @@ export const holdRequestLimits = {
 } as const;
 
 const ticks = integer(1, holdRequestLimits.ticksMax, "a hold's length");
-/** The longest hold that the operator allows this client. A retry gets the original reply, even if the limit has changed. */
+/**
+ * The longest hold that the operator allows this client. It is not compared when a request is repeated, so a retry gets
+ * the original reply even if the limit has changed.
+ */
 const ticksMax = outsideBody(ticks);
 const unitsMax = outsideBody(integer(1, holdRequestLimits.unitsMax, "a limit on a hold's units"));
 
@@ -61,7 +64,10 @@ export const changeBody = {
   version: expectedHoldFields.version,
   unitsMax,
   admission: linesBody.admission,
-  /** How long from now this client may hold added units. If absent, they last as long as the hold. */
+  /**
+   * For how many ticks from now this client may hold added units. If absent, added units are held as long as the rest
+   * of the hold.
+   */
   ticksMax: outsideBody(optional(2, ticks)),
 };
 
@@ -69,14 +75,17 @@ export const changeBody = {
 export const lengthSince = (request: { readonly ticks: number; readonly ticksMax: number }): number =>
   Math.max(request.ticks, request.ticksMax) > holdRequestLimits.ticksByDefault ? salesSince : journalSince;
 
-/** Holds the units for at least `ticks` from now, but not for longer than `ticksMax` since the hold was made. */
+/**
+ * The body of `extend-hold`. The hold then lasts at least `ticks` from now, but no longer than `ticksMax` from its
+ * creation.
+ */
 export const extensionBody = { hold: hash, ticks, ticksMax };
 
 export const holdRules = ruleSet(
   {
     /** Maximum total lines of all active holds. Beyond it, new holds are refused. */
     activeHoldLinesMax: 0,
-    /** How long ended holds are remembered, and how many lines they may have. The oldest are forgotten first. */
+    /** How long ended holds stay in memory, and how many lines they may have in total. The oldest are evicted first. */
     endedHoldTicks: 24 * 60 * 60,
     endedHoldLinesMax: 100_000,
     /** One command expires holds until it has returned this many lines to stock. The next command continues. */
@@ -85,11 +94,17 @@ export const holdRules = ruleSet(
     releasedLinesPerCommand: 2_000,
     /** Whether a hold keeps the outcome of each of its payments. */
     keepsPayments: false,
-    /** Whether a late payment is refunded if a bundle's contents have changed, or a newer sale has a queue. */
+    /**
+     * Whether a late payment is refunded if a bundle's contents have changed since the hold, or if a newer sale of its
+     * items has a queue.
+     */
     retakesOnlyAsHeld: false,
-    /** Whether a buyer's time limit applies to all units that a change adds, and not only to further items. */
+    /**
+     * Whether a buyer's time limit applies to all units that `change-hold` adds. Otherwise it applies only to items
+     * that are new to the hold.
+     */
     limitsAddedUnits: false,
-    /** Whether an order keeps the reference of its hold, if the confirmation gives it another. */
+    /** Whether an order also stores its hold's reference when the confirmation supplies a different one. */
     keepsHoldReference: false,
   },
   {

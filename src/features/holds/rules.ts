@@ -110,7 +110,7 @@ export function convertHoldToOrder(
   return sellHeldUnits(transaction, hold, () => addOrderFromHold(transaction, hold, request, hold.lines));
 }
 
-/** Moves an active hold's units to its customer, and ends it with the order that `place` records. */
+/** Sells an active hold's units to its customer. `place` creates the order, and the hold then ends as confirmed. */
 export function sellHeldUnits(
   transaction: Transaction,
   hold: HoldRow,
@@ -127,8 +127,8 @@ export function sellHeldUnits(
 export interface ReleaseOptions {
   readonly writeOff?: true;
   /**
-   * A policy sets this callback for released offers. It adds a row keyed by the command's position, so it runs at most
-   * once.
+   * A policy sets this callback, which is called when a released hold was a waiting-list offer. It adds a row keyed by
+   * the command's position, so one command may call it only once.
    */
   readonly onOfferWithdrawn?: (offer: HoldRow) => void;
 }
@@ -146,7 +146,10 @@ export function releaseHold(
   return endHold(transaction, hold, "released");
 }
 
-/** Releases the first holds that match, up to a limit, so that the command does not block the replicas for long. */
+/**
+ * Releases the oldest holds that match the filter. It stops after `releasedLinesPerCommand` lines, so that the command
+ * does not block the replicas for long.
+ */
 export function releaseHolds(
   transaction: Transaction,
   filter: RecordOf<typeof holdFilter> & ReleaseOptions,
@@ -166,7 +169,7 @@ export function releaseHolds(
   return { kind: "holds-released", released, remaining: holds.length - released };
 }
 
-/** A hold is never shortened. */
+/** Extends an active hold. If the hold already lasts longer than requested, it is returned unchanged. */
 export function extendHold(
   transaction: Transaction,
   request: RecordOf<typeof extensionBody>,
@@ -185,7 +188,10 @@ export function extendHold(
   });
 }
 
-/** The hold as it is now. If it has expired, that is shown even if no command has ended it yet. */
+/**
+ * Finds a hold in memory by its id. A hold that is past its expiry is returned as expired, even if no command has ended
+ * it yet.
+ */
 export function currentHold(market: Market, id: Hash128): HoldRow | undefined {
   const hold = indexOf(market, holdsTable).find(id);
   if (hold === undefined || hold.end !== undefined || hold.expires > market.ticks) return hold;
@@ -205,7 +211,7 @@ export function findActiveHold(market: Market, id: Hash128): HoldRow | InactiveH
   return { reason: end.how === "expired" ? "hold-expired" : "hold-released" };
 }
 
-/** Returns the units of an expired hold to the stock. */
+/** Ends an expired hold, and returns its units to the stock. */
 export function expireHold(transaction: Transaction, hold: HoldRow): HoldRow {
   returnUnits(transaction, hold);
   return endHold(transaction, hold, "expired").hold;
@@ -240,7 +246,7 @@ export function storeEndedHold(transaction: Transaction, kind: HoldChange, hold:
   return held;
 }
 
-/** Keeps the ended holds in memory within their limit. */
+/** Evicts the oldest ended holds from memory until the remaining ones fit `endedHoldLinesMax`. */
 export function evictOldestEndedHolds(transaction: Transaction): void {
   const { market } = transaction;
   const { ended } = indexOf(market, holdsTable);
@@ -266,8 +272,8 @@ export function hasExpiredHolds(market: Market): boolean {
 }
 
 /**
- * End expired holds and forget old ones, up to a limit, so that no command blocks the replicas for long. `expire-holds`
- * commands do the rest.
+ * Ends expired holds, and evicts old ended holds from memory. One call does a limited amount, so that no command blocks
+ * the replicas for long. Later `expire-holds` commands do the rest.
  */
 export function expireHolds(transaction: Transaction): void {
   const { market } = transaction;

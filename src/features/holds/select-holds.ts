@@ -9,9 +9,9 @@ import { type HoldRow, holdsTable } from "./tables.ts";
 
 /** A hold must match all given conditions. */
 export const holdFilter = {
-  /** Matches any spelling of the customer. */
+  /** Matches any spelling of the customer's name (market/values/customer-key.ts). */
   customer: optional(1, text("a customer")),
-  /** Matches only this exact spelling of the customer. It is an alternative to `customer`. */
+  /** Matches only this exact spelling of the customer's name. It is an alternative to `customer`. */
   buyer: optional(2, text("a buyer")),
   /** Matches holds with units of this item, including units inside bundles. */
   name: optional(4, itemName),

@@ -23,7 +23,7 @@ const shippedHold = record("a shipped hold", { position: commandPosition, hold: 
 type ShippedHold = Described<typeof shippedHold>;
 
 class ShippedHoldIndex implements TableIndex<ShippedHold> {
-  /** The order numbers, keyed by the hold's id as text. */
+  /** The numbers of the dropped orders, keyed by their holds' formatted ids. */
   readonly orders = new Map<string, OrderNumber>();
 
   constructor(rows: readonly ShippedHold[]) {
@@ -36,7 +36,10 @@ class ShippedHoldIndex implements TableIndex<ShippedHold> {
   }
 }
 
-/** Only a restore adds rows, at most one for each order that it drops. They stay, because a callback may come at any time. */
+/**
+ * The holds whose shipped orders a restore has dropped. Only a restore adds rows, at most one per dropped order. Rows
+ * are never deleted, because a payment callback may arrive at any time.
+ */
 export const shippedHoldsTable = table({
   name: "shipped_holds",
   since: correctionsSince,
@@ -47,8 +50,8 @@ export const shippedHoldsTable = table({
 });
 
 /**
- * `known` is the hold, if the market has it. An outcome that the hold stores for this payment is final, and takes
- * precedence.
+ * Refuses to confirm or settle a hold whose order was shipped and then dropped by a restore. `known` is the hold, if
+ * the market has it. If that hold already stores an outcome for this payment, the outcome takes precedence.
  */
 export function shippedRefusal(
   market: Market,
@@ -71,7 +74,10 @@ const commandDefaults = {
   changes: [],
 } as const;
 
-/** In the restored market the hold may be active, ended, forgotten or not yet made. */
+/**
+ * Records that a restore dropped this hold's shipped order. In the restored market the hold may be active, ended,
+ * evicted or not yet made.
+ */
 export const keepShippedHold = command({
   ...commandDefaults,
   kind: "keep-shipped-hold",
@@ -87,7 +93,10 @@ export const keepShippedHold = command({
   describe: ({ hold, number }) => `keep that ${describeHold(hold)} was shipped as order ${number}`,
 });
 
-/** A restore applies this under the dropped request's key, so that the refusal becomes the stored answer. */
+/**
+ * Always refuses with `shipped-before-restore`. A restore applies this command under the dropped order's idempotency
+ * key, so that a retry of the order gets the refusal as its stored reply.
+ */
 export const keepShippedKey = command({
   ...commandDefaults,
   kind: "keep-shipped-key",

@@ -33,7 +33,10 @@ const holdEnd = checked(
 );
 export type HoldEnd = Described<typeof holdEnd>;
 
-/** `payment` is a `paymentDigest`. `cause` is `hold-changed`, `paid-twice`, or the hold's `refundCause`. */
+/**
+ * A payment that must be refunded. `payment` is its `paymentDigest`. `cause` is `hold-changed`, `paid-twice`, or the
+ * hold's `refundCause`.
+ */
 export const refusedPayment = record("a refused payment", { payment: varint(), cause: text("a reason") });
 export type RefusedPayment = Described<typeof refusedPayment>;
 
@@ -66,16 +69,19 @@ export const holdRow = record("a hold", {
       isOffer: optional(1, constant(true)),
       /** Why the units could not be taken again for a payment that arrived after the hold had ended. */
       refundCause: optional(2, text("a reason")),
-      /** A settlement has confirmed the hold, so its order has the reference of a payment. */
+      /** Set if `settle-hold` confirmed the hold, so the reference of its order identifies a payment. */
       isSettled: optional(4, constant(true)),
       /** The `paymentDigest` of the settlement that led to the hold's order or `refundCause`. */
       payment: optional(16, varint()),
       /** The hold's other payments, which must be refunded, oldest first. */
       refused: optional(32, list(refusedPayment, 1)),
       metadata: optional(64, metadata),
-      /** From this tick on the hold cannot be taken again. If absent, the limit follows from the tick at which the hold ended. */
+      /**
+       * From this tick on, a late payment can no longer buy the hold's units. If absent, the deadline is computed from
+       * the tick at which the hold ended.
+       */
       retakeBefore: optional(512, varint()),
-      /** The ids of the sales that have admitted this hold. */
+      /** The ids of the sales whose waiting rooms admitted the buyer for this hold. */
       sales: optional(2048, list(commandPosition, 1)),
       /** The data needed to put an offer's entry back on its waiting list if the shop withdraws the offer. */
       entry: optional(
@@ -103,12 +109,12 @@ export function withMetadata({ marks: before, ...hold }: HoldRow, pairs: Metadat
 /** A hold's version increases with each change of its lines. */
 export const versionOf = ({ revision }: HoldRow): number => revision?.version ?? 1;
 
-/** The position at which the hold's units were counted towards its customer's limits. */
+/** Returns the position at which a hold's units were last added to its customer's purchase counts. */
 export const countedAt = ({ revision, position }: HoldRow): Position => revision?.position ?? position;
 
 /**
- * The hold's size in lines, for the memory limits. Each stock that it takes from, every ten locations and every 512
- * bytes of metadata count as one line.
+ * Returns a hold's size, in lines, for the limits on memory. One line is counted for each stock (an item at a location)
+ * that it takes from, for every ten allowed locations, and for every 512 bytes of metadata.
  */
 export function sizeOf({
   lines,
@@ -122,18 +128,18 @@ export function sizeOf({
 }
 
 interface HoldGroup {
-  /** The holds, keyed by their id as text, in the order in which they were made or last ended. */
+  /** The holds, keyed by their formatted ids, in the order in which they were made or last ended. */
   readonly byId: Map<string, HoldRow>;
-  /** The total size of these holds in lines, which take most of the memory. */
+  /** The sum of `sizeOf` over these holds. Lines take most of a hold's memory. */
   lines: number;
 }
 
 class HoldIndex implements TableIndex<HoldRow> {
   readonly active: HoldGroup = { byId: new Map(), lines: 0 };
   readonly ended: HoldGroup = { byId: new Map(), lines: 0 };
-  /** The units of each item that active offers hold. */
+  /** For each item, the units that are held by active waiting-list offers. */
   readonly offered = new Map<ItemId, number>();
-  /** The active holds, grouped by the key of their customer, in no particular order. */
+  /** The active holds, grouped by normalised customer name, in no particular order. */
   readonly #activeByCustomer = new Map<string, Set<HoldRow>>();
 
   constructor(rows: readonly HoldRow[]) {
@@ -145,7 +151,7 @@ class HoldIndex implements TableIndex<HoldRow> {
     return this.active.byId.get(key) ?? this.ended.byId.get(key);
   }
 
-  /** Returns the customer's active holds, under any spelling of the customer. */
+  /** Returns a customer's active holds, whichever spelling of the name they use. */
   activeOf(customer: string): readonly HoldRow[] {
     return [...(this.#activeByCustomer.get(customerKey(customer)) ?? [])];
   }
@@ -224,13 +230,16 @@ export const holdsTable = table({
   },
 });
 
-/** The tick in which a hold is made has partly passed. Without an extra tick, the hold would end up to a second early. */
+/**
+ * One tick that is added to every hold's duration. The tick in which a hold is made has partly passed, so the hold
+ * would otherwise end up to a second early.
+ */
 export const partialTick = 1;
 
 /** Until when the buyer can rely on the hold, in Unix milliseconds. It may end up to a second later. */
 export function heldUntil(hold: HoldRow): number {
   const { expires } = hold;
-  // Ticks can be late or missing, so they are counted from the newest known time.
+  // Ticks can be late or skipped, so count from the latest tick whose clock time the hold has recorded.
   const { at, tick } = hold.extended ?? hold;
   return at + 1_000 * (expires - tick - partialTick);
 }

@@ -1,6 +1,6 @@
 /**
- * The free units that a purchase, a hold, a change of a hold or an exchange would take, and an adapter that applies one
- * check to all of them. The checks themselves are listed in app/policies.ts.
+ * Computes which free units a purchase, a hold, a change of a hold or an exchange would take. `takingPolicies` turns
+ * one check of those units into a policy for each of these commands. The checks are listed in app/policies.ts.
  */
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
@@ -24,10 +24,10 @@ export interface TakenLine {
 
 export interface Taking {
   readonly admission: LinesRequest["admission"];
-  /** The lines to take, without the units that a changed hold has already, and without unknown items. */
+  /** The requested lines, minus the units that a changed hold already has, and without unknown items. */
   readonly lines: readonly TakenLine[];
   readonly customer: string | undefined;
-  /** The hold that is changed. */
+  /** The existing hold, if the command is `change-hold`. */
   readonly hold?: HoldRow;
   readonly exchange?: ExchangePlan;
   /** All lines of the request. */
@@ -36,7 +36,10 @@ export interface Taking {
 
 interface TakingCheck<Refusals> {
   readonly refusals: readonly Refusals[];
-  /** This is called first, so that a market that does not use the feature skips the check. */
+  /**
+   * Whether the check is needed at all. It is called first, so that a market that does not use the feature skips the
+   * check.
+   */
   applies(market: Market): boolean;
   decide<Decision extends AnyDecision>(
     transaction: Transaction,

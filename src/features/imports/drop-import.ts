@@ -11,7 +11,10 @@ export function dropImport(transaction: Transaction): void {
   if (rowsOf(transaction.market, importerTable).size > 0) removeRows(transaction, importerTable, 1);
 }
 
-/** Drops a staged dry run, so that it blocks no edit or real import. Dry runs are marked only from version 9 of the rules. */
+/**
+ * Discards a staged dry run, so that it does not block item edits or a real import. Before rules version 9, staged
+ * parts are not marked as a dry run, so nothing is discarded.
+ */
 export function dropDryRun(transaction: Transaction): void {
   const { parts, isAccepted } = indexOf(transaction.market, partsTable);
   if (parts[0]?.isDryRun && !isAccepted) dropImport(transaction);

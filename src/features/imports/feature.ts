@@ -1,4 +1,7 @@
-/** Imports add and change many items atomically. rules.ts has the decisions. */
+/**
+ * The imports feature, which adds and changes many items atomically. This file declares the commands, and rules.ts
+ * decides them.
+ */
 
 import { boolean, constant, optional, varint } from "../../lib/codec.ts";
 import { allItemsAffected, command, noItems, nothing } from "../../market/core/command.ts";
@@ -54,7 +57,10 @@ const stageCommand = command({
   describe: ({ part, rows }) => `part ${part + 1} of an import: ${[...decodeImportRows(rows)].length} items`,
 });
 
-/** Accepts an import as a whole, or refuses it. Removes units from the stock at once; the other changes follow. */
+/**
+ * Accepts or refuses a staged import as a whole. Stock reductions take effect at once; `apply-import` commands make the
+ * other changes.
+ */
 const commitCommand = command({
   ...commandDefaults,
   kind: "commit-import",
@@ -72,7 +78,10 @@ const commitCommand = command({
   describe: ({ parts, isDryRun }) => `${isDryRun ? "check" : "accept"} an import of ${parts} parts`,
 });
 
-/** Carries out the next part of the accepted import, if there is one. The leader does that if the front-end dies. */
+/**
+ * Applies the next part of the accepted import, if there is one. If the importing front-end dies, the leader proposes
+ * this command itself.
+ */
 const applyCommand = command({
   ...commandDefaults,
   kind: "apply-import",
@@ -95,7 +104,10 @@ const applyCommand = command({
   describe: () => "carry out a part of the import",
 });
 
-/** Whether any item belongs to a product or uses other items. Only then does an export include those columns. */
+/**
+ * Whether any item is a variant of a product or a bundle. Only then does an export include the columns for products and
+ * components.
+ */
 const hasLinkedItemsQuery = query({
   kind: "has-links",
   code: 60,

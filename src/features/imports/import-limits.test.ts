@@ -1,4 +1,4 @@
-/** Imports whose items have many locations or variants. */
+/** Tests the limits of imports whose items have many locations or variants. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
@@ -45,7 +45,7 @@ test("an import part whose items have many locations is applied in several comma
   );
 });
 
-test("an import's limit on stock reductions is lower for items with many locations", () => {
+test("an import that lowers the stock of too many items with many locations is refused", () => {
   const shop = openShop(stores);
   shop.overrideRules({ importRemovalCharactersMax: 10_000 });
   const { replies, items } = shop.run([
@@ -55,7 +55,7 @@ test("an import's limit on stock reductions is lower for items with many locatio
   assert.deepEqual([replies.map(({ kind }) => kind), items], [["import", "refused"], []]);
 });
 
-test("existing variants do not count twice towards their product's variant limit", () => {
+test("an import that edits a product's existing variants does not count them twice towards the limit on variants", () => {
   const count = requestLimits.variantsPerProduct - 1;
   const product = { name: "Air" };
   const shop = openShop({ ...goods, items: itemsWith(count, { product }) });
@@ -70,7 +70,7 @@ test("existing variants do not count twice towards their product's variant limit
   assert.equal(shop.runOne(importPart(inSession(1), 1, [add("One more")])).kind, "refused");
 });
 
-test("many locations raise an order's cost, and a market file with too many for a log entry is refused", () => {
+test("many locations raise an order's estimated work, and a market definition too large for one log entry is refused", () => {
   assert.match(
     validateNewDefinition({ ...stores, items: itemsWith(1_000, { stocks }) })[0]?.problem ?? "",
     /bazaar import/,

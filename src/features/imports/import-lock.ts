@@ -1,4 +1,7 @@
-/** An import's rows are validated before they are carried out, so no other command may edit items in between. */
+/**
+ * Refuses item edits during an import. Its rows are validated before they are applied, so the items must not change in
+ * between.
+ */
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import { refusal } from "../../market/state/reply.ts";

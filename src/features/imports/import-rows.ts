@@ -1,4 +1,7 @@
-/** The rows of an import: locations and items to add, and changes of items. They stay encoded until they are used, because there may be very many. */
+/**
+ * The rows of an import: locations to add, items to add, and edits of items. An import can have very many rows, so they
+ * stay encoded until they are used.
+ */
 
 import { ByteReader } from "../../lib/bytes.ts";
 import type { Codec, Described } from "../../lib/codec.ts";
@@ -30,13 +33,13 @@ const firstEdit = member("kind", "edit-item", 17, {
   item: record("an item's id", { kind: constant("id"), id: varint<ItemId>() }),
   ...editFields,
   /**
-   * The supply at the default location from which `delta` was computed. It is given only with `delta`. If the supply
-   * has changed since, the units may already be in stock, so the import is refused.
+   * The item's `supplied` counter at the default location when `delta` was computed. It is present only with `delta`.
+   * If the counter has changed since, the units may already have been added, so the import is refused.
    */
   supplied: optional(1, signed(2)),
 });
 
-/** Stock changes at other locations than `default`. Each includes the supply from which it was computed. */
+/** Stock changes at locations other than `default`. Each includes the `supplied` counter from which it was computed. */
 const stocks = checked(
   perLocation(record("a change of stock", { ...stockChangeFields, supplied: signed(2) })),
   (all) =>
@@ -53,7 +56,10 @@ const members = [
     ...linkFields,
     stocks: optional(4, stocks),
     source: optional(16, itemSource),
-    /** How many of the units that `stocks` adds come from `default` (moved-units.ts). `delta` does not include them. */
+    /**
+     * How many of the units that `stocks` adds are moved from the location `default` (moved-units.ts). `delta` does not
+     * include them.
+     */
     moved: optional(32, varint()),
   }),
   member("kind", "add-location", 51, locationFields),
@@ -80,7 +86,7 @@ export const importRows = checked(ownBytes, (rows) => {
   return undefined;
 });
 
-/** The texts that the row gives to its item. */
+/** Returns the name and the SKU that an import row sets, if any. */
 export const textsOf = (row: ImportRow): { readonly name?: string; readonly sku?: string } =>
   row.kind === "add-item" ? row.item : row.kind === "edit-item" ? (row.texts ?? {}) : {};
 
@@ -93,7 +99,7 @@ export function stocksOfRow({ delta, supplied, stocks: others = [] }: EditRow): 
     : [{ location: defaultLocation, delta, supplied }, ...others];
 }
 
-/** The row's edit without its removals of units. */
+/** Returns an import row's edit without its stock reductions, which `commit-import` applies earlier. */
 export function additionsOf({
   kind: _,
   item: __,

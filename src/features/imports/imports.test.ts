@@ -29,19 +29,19 @@ const applyPart: Command = { kind: "apply-import" };
 const first = stage(0, add("New"), { kind: "edit-item", item: lamp, delta: -4, supplied: 10, priceMinor: 7 });
 const second = stage(1, add("Other"), { kind: "edit-item", item: rope, delta: 3, supplied: 50 });
 
-/** The stock and price of some items. */
+/** Returns the name, stock and price of every item. */
 const shown = (shop: Shop): readonly string[] =>
   [...shop.rowsOf(itemsTable).values()].map(
     ({ name, quantity, priceMinor }) => `${name} ${quantity} ${priceMinor}`,
   );
 const before = ["Lamp 10 500", "Rope 50 150", "Äpfel 0 3"];
 
-test("an import changes nothing until it is accepted, and is then carried out part by part", () => {
+test("a staged import changes nothing until it is accepted, and is then applied part by part", () => {
   const shop = openShop();
   shop.run([first, second]);
   assert.deepEqual(shown(shop), before);
   assert.deepEqual(shop.runOne(commit(2)), { kind: "import", position: 5, parts: 2 });
-  // The units are removed at once, so that nobody can buy them.
+  // The import's stock reductions take effect at once, so that nobody can buy those units.
   assert.deepEqual(shown(shop), ["Lamp 6 500", "Rope 50 150", "Äpfel 0 3"]);
   assert.equal(shop.runOne({ kind: "apply-import" }).kind, "import");
   assert.deepEqual(shop.runOne(applyPart), { kind: "import", position: 7, parts: 0 });
@@ -54,14 +54,14 @@ test("an import changes nothing until it is accepted, and is then carried out pa
   assert.equal(shop.recomputedHash(), formatHash(counters(shop.market).hash));
 });
 
-test("a dry run changes nothing, and leaves no import behind", () => {
+test("a dry run of an import changes no items, and leaves no staged parts behind", () => {
   const shop = openShop();
   shop.run([first, { ...commit(1), isDryRun: true } as Command, applyPart]);
   assert.deepEqual(shown(shop), before);
   assert.equal(shop.rowsOf(partsTable).size, 0);
 });
 
-test("units sold before an import moves them to a store are deducted from that store's quantity", () => {
+test("if units are sold just before an import moves them to another location, that location receives fewer", () => {
   const shop = openShop();
   const stocks = [{ location: "north", delta: 12, supplied: 0 }];
   const move = { kind: "edit-item", item: lamp, delta: 0, supplied: 10, stocks, moved: 10 } as const;
@@ -71,7 +71,7 @@ test("units sold before an import moves them to a store are deducted from that s
   assert.deepEqual([item?.quantity, item?.places?.[0]?.quantity], [9, 9]);
 });
 
-test("of two imports that add the same source, the second is refused", () => {
+test("an import is refused if it adds an item whose identity in the source shop system was already imported", () => {
   const shop = openShop();
   const sourced = (name: string) => ({
     ...add(name),
@@ -82,7 +82,7 @@ test("of two imports that add the same source, the second is refused", () => {
   assert.equal(shop.runOne(importPart(inSession(41), 0, [add("Pitcher")])).kind, "import");
 });
 
-test("if one row is refused, the import changes nothing", () => {
+test("if one row of an import is refused, the whole import is dropped and no item changes", () => {
   const impossible: readonly (readonly [reason: string, rows: readonly ImportRow[]])[] = [
     ["name-taken", [add("Äpfel")]],
     ["name-taken", [add("NEW")]],
@@ -124,7 +124,7 @@ test("an import does not add units if the stock has changed since it computed th
   assert.equal(findItem(shop.market, lamp)?.quantity, 13);
 });
 
-test("an import blocks other item edits, and is dropped if it stalls", () => {
+test("a staged import blocks item edits and other imports, until it is dropped for being idle", () => {
   const shop = openShop();
   const edit = (sequence: number): Command => {
     return { kind: "change-item", id: inSession(sequence), item: lamp, priceMinor: 1 };
@@ -137,7 +137,7 @@ test("an import blocks other item edits, and is dropped if it stalls", () => {
   assert.equal(shop.recomputedHash(), formatHash(counters(shop.market).hash));
 });
 
-test("an import continues on a replica that restarts or copies the state at any time", () => {
+test("an import gives the same result if the state is encoded and restored after any of its steps", () => {
   const steps = [first, second, commit(2), applyPart, applyPart];
   const whole = openShop();
   whole.run(steps);

@@ -1,4 +1,4 @@
-/** The subcommand and the setting of imports. */
+/** Declares the subcommand `import` and the setting `--import-similar`. */
 
 import { choice, text, texts, toggle } from "../../lib/command-line/flags.ts";
 import type { Settings } from "../../lib/command-line/setting.ts";
@@ -6,7 +6,7 @@ import { data, json, type Subcommand } from "../../lib/command-line/subcommand.t
 
 export const similarRows = ["warn", "ask", "same", "new"] as const;
 
-/** What an import does with rows that may be existing items under corrected titles. */
+/** What an import does with a new row that resembles an existing item, and may be that item with a corrected title. */
 export type SimilarRows = (typeof similarRows)[number];
 
 export const importSettings = {

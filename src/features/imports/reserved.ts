@@ -7,7 +7,7 @@ import type { LocationDefinition } from "../../market/definition/definition.ts";
 import { foldName } from "../../market/values/names.ts";
 import { type ImportRow, stocksOfRow, textsOf } from "./import-rows.ts";
 
-/** Names are case-folded, except in `usable`. */
+/** What the staged rows of an import reserve. All names are case-folded, except those in `usable`. */
 export class ImportReservations {
   additions = 0;
   readonly names = new Set<string>();
@@ -17,13 +17,13 @@ export class ImportReservations {
   readonly joining = new Map<string, number[]>();
   /** The names of the new items that are not bundles, and so can be components. */
   readonly usable = new Set<string>();
-  /** The existing items that will become bundles, and those that will become components. */
+  /** `users` has the existing items that will become bundles, and `used` those that will become components. */
   readonly users = new Set<ItemId>();
   readonly used = new Set<ItemId>();
   /** The units to be removed from each item, by location. */
   readonly removals = new Map<ItemId, Map<string, number>>();
 
-  /** The number of stocks that are lowered. */
+  /** The number of stocks (one item at one location) that the import lowers. */
   get removalCount(): number {
     return [...this.removals.values()].reduce((sum, { size }) => sum + size, 0);
   }

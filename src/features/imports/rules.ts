@@ -1,8 +1,8 @@
 /**
- * Imports: many items are added and changed by one decision, all or none. A front-end compares the file with the items
- * and sends the differences in parts. Meanwhile no other command may edit items, so a part that was checked stays
- * valid. Only orders continue, and they can make a removal of units impossible. So the decision removes all units at
- * once, and everything that follows it is certain to succeed.
+ * Decides imports, which add and change many items, all or none. A front-end compares the file with the items, and
+ * stages the differences in parts. Meanwhile no other command may edit items, so a validated part stays valid. Only
+ * orders continue, and they can sell units that the import wants to remove. So `commitImport` makes all stock
+ * reductions at once, and the remaining changes are then certain to succeed.
  */
 
 import { assert } from "../../lib/assert.ts";
@@ -46,7 +46,7 @@ export const importRules = ruleSet(
   { [journalSince]: { importBytesMax: 64 * 1024 * 1024 } },
 );
 
-/** `parts` counts the parts that are staged, or still to be applied. */
+/** The reply to the import commands. `parts` is the number of parts that are staged, or still to be applied. */
 export const importReply = reply({
   kind: "import",
   code: 30,
@@ -55,10 +55,10 @@ export const importReply = reply({
   describe: ({ parts }) => `${parts} parts to carry out`,
 });
 
-/** Each of these refusals also drops the import, if it is the one in progress. */
+/** The refusals of import commands. If one concerns the import in progress, that import is also dropped. */
 export const importRefusals = [
   ...rowRefusals,
-  /** The import took too long, or was refused before. */
+  /** The import is no longer staged, because its next part came too late or an earlier part was refused. */
   refusal("import-dropped", 31, {}),
 ] as const;
 
@@ -124,7 +124,10 @@ function rowsRefusal(market: Market, rows: Uint8Array): Refusal | undefined {
   return importing.reserved.removalCount > rules.importRemovalsMax ? tooManyRemovals : undefined;
 }
 
-/** A dry run makes the same checks, and then drops the import. */
+/**
+ * Accepts a staged import, and makes all its stock reductions. A dry run makes the same checks, and then drops the
+ * import.
+ */
 export function commitImport(transaction: Transaction, id: Hash128, parts: number, isDryRun = false): Result {
   const { market } = transaction;
   if (!isStagedWithParts(market, id, parts)) return { reason: "import-dropped" };
@@ -157,7 +160,7 @@ export function commitImport(transaction: Transaction, id: Hash128, parts: numbe
   return { kind: "import", parts };
 }
 
-/** Returns how many parts remain. */
+/** Applies rows from the next part of the accepted import. Returns how many parts remain. */
 export function applyImport(transaction: Transaction): number {
   const { market } = transaction;
   const { parts, isAccepted } = indexOf(market, partsTable);
@@ -177,7 +180,7 @@ export function applyImport(transaction: Transaction): number {
     return parts.length;
   }
   removeRows(transaction, partsTable, part.position);
-  // The last part only says that the import is accepted.
+  // The last part has no rows. It only marks the import as accepted.
   if (parts.length === 1) dropImport(transaction);
   return parts.length;
 }

@@ -16,7 +16,7 @@ export const itemSource = record("an item's source", {
   system: text("a shop system"),
   /** A digest of the source system's name and the product's handle or id in that system. */
   handle: text("a handle"),
-  /** A digest of the values of the options, or of the item's own id. */
+  /** A digest of the variant's option values, or of the item's own id in the source system. */
   variant: text("a variant"),
 });
 export type ItemSource = Described<typeof itemSource>;
@@ -26,7 +26,7 @@ type SourceRow = Described<typeof sourceRow>;
 
 class SourceIndex implements TableIndex<SourceRow> {
   readonly #rows = new Map<string, readonly SourceRow[]>();
-  /** Most variant digests come from unique ids and match a single row, which is stored without a set. */
+  /** Item ids by variant digest. Most digests match a single item, whose id is then stored without a set. */
   readonly #variants = new Map<string, ItemId | Set<ItemId>>();
 
   constructor(rows: readonly SourceRow[]) {
@@ -83,7 +83,10 @@ export const foundSource = record("an item and its source", {
 });
 export type FoundSource = Described<typeof foundSource>;
 
-/** The sources of these items, of all items with these handles, and of the first variant of each of these products. */
+/**
+ * Returns the import sources of the items in `ids`, of all items with one of the `handles`, and of the first variant of
+ * each of the `products`.
+ */
 const sourcesQuery = query({
   kind: "item-sources",
   code: 170,
@@ -97,7 +100,10 @@ const sourcesQuery = query({
   ],
 });
 
-/** The items whose sources have one of these variants, and all variants of these products. Send it only under rules 10. */
+/**
+ * Returns the import sources of the items with one of the digests in `variants`, and of all variants of the `products`.
+ * Send this query only from rules version 10.
+ */
 const relatedItemsQuery = query({
   kind: "item-relatives",
   code: 237,

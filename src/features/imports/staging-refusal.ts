@@ -1,6 +1,6 @@
 /**
- * Checks a row of an import against the market and the rows before it, so that carrying it out cannot fail. The check
- * ignores room that an earlier row would free, for example by removing a variant from a product.
+ * Checks a row of an import against the market and the earlier rows, so that applying it cannot fail. The check ignores
+ * capacity that an earlier row would free, for example by removing a variant from a product.
  */
 import type { ProductRequest, UsesRequest } from "../../market/items/item-links.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
@@ -42,7 +42,7 @@ export function rowRefusal(market: Market, row: ImportRow): Refusal | undefined 
   }
   const item = market.items[row.item.id - 1];
   if (item === undefined) return { reason: "item-not-found", item: referenceText(row.item) };
-  // Trades and reservations leave the supply as it is.
+  // Orders and holds do not change `supplied`, so a difference means that somebody has edited the stock.
   for (const { location, supplied } of stocksOfRow(row)) {
     const stock = stockAt(item, find(location)?.name ?? location);
     if (supplied !== stock.supplied)
@@ -52,7 +52,10 @@ export function rowRefusal(market: Market, row: ImportRow): Refusal | undefined 
   return editRefusal(market, item, edit, find) ?? linksRefusal(market, item, product ?? undefined, uses);
 }
 
-/** Used items are named by their ids, or by their names if earlier rows add them. */
+/**
+ * Checks the product and the components that an import row gives to an item. A component is named by its id, or by its
+ * name if an earlier row adds it.
+ */
 function linksRefusal(
   market: Market,
   item: Item | undefined,
@@ -63,7 +66,8 @@ function linksRefusal(
   const key = foldName(product?.name ?? "");
   const given = joining.get(key) ?? [];
   const isNew = (id: number): boolean => foldName(market.items[id - 1]?.links?.product?.name ?? "") !== key;
-  // Existing variants are excluded from the count only if the product seems full, because excluding them is slower.
+  // The first check may count existing variants twice, but is cheap. The exact, slower check runs only if the first
+  // fails.
   const full =
     product &&
     productRefusal(market, item, product, given.length) &&

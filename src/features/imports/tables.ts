@@ -1,6 +1,6 @@
 /**
- * The import of items that is in progress. Its parts are *staged*: every replica keeps them until the import is
- * accepted or dropped. Then they are carried out one after another, so that no command blocks the replicas for long.
+ * The tables for the import in progress. Its parts are *staged*: every replica keeps them until the import is accepted
+ * or dropped. Accepted parts are applied one at a time, so that no command blocks the replicas for long.
  */
 
 import type { Described } from "../../lib/codec.ts";
@@ -31,7 +31,7 @@ export type StagedPart = Described<typeof partRow>;
 
 interface PartLinks {
   readonly edits: readonly LinkEdit[];
-  /** The items whose `uses` this part sets. */
+  /** The items that this part makes into bundles, by giving them components. */
   readonly users: ReadonlySet<LinkEdit["item"]>;
 }
 
@@ -45,7 +45,7 @@ function linksOfRows(rows: Uint8Array): PartLinks {
 }
 
 class ImportIndex implements TableIndex<StagedPart> {
-  /** The parts that are not carried out yet, in order. */
+  /** The parts that are not applied yet, in order. */
   readonly parts: StagedPart[] = [];
   /** The product and bundle links that each element of `parts` changes. */
   readonly links: PartLinks[] = [];
@@ -96,7 +96,10 @@ export const partsTable = table({
   },
 });
 
-/** Stores the actor of the accepted import until all its parts are applied. */
+/**
+ * Stores who started the accepted import, until all its parts are applied, so that their changes are attributed to that
+ * caller.
+ */
 export const importerTable = table({
   name: "importer",
   since: accessSince,

@@ -1,4 +1,4 @@
-/** Adds a location, by a command of its own or by a row of an import. */
+/** Adds a stock location, for the command `add-location` or for a row of an import. */
 import { change } from "../../market/changes/change.ts";
 import type { LocationDefinition } from "../../market/definition/definition.ts";
 import { locationName } from "../../market/items/item-stock.ts";
@@ -31,7 +31,9 @@ export const locationRefusals = [
   outOfRange,
 ] as const;
 
-/** `others` counts the locations that will be added before this one. */
+/**
+ * Checks that a location with this name can be added. `others` is the number of locations that will be added before it.
+ */
 export function locationRefusal(
   market: Market,
   name: string,

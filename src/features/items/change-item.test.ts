@@ -21,7 +21,7 @@ function change(id: RequestId, what: Change, name = "Lamp"): CommandOf<"change-i
   return { kind: "change-item", id, item: { kind: "name", name }, ...what };
 }
 
-test("a change affects only the given fields", () => {
+test("`change-item` changes only the fields that it names", () => {
   const shop = openShop();
   const before = findItem(shop.market, { kind: "id", id: itemId(1) });
   const cases: readonly (readonly [Change, object])[] = [
@@ -46,7 +46,7 @@ test("a change affects only the given fields", () => {
   );
 });
 
-test("more units may be removed than were supplied, which makes the supply negative", () => {
+test("removing more units than the shop supplied is allowed, and makes the item's `supplied` counter negative", () => {
   const shop = openShop();
   shop.run([order(inSession(0), "sell", named("Lamp", 30)), change(inSession(1), { delta: -40 })]);
   const item = findItem(shop.market, { kind: "name", name: "Lamp" });
@@ -56,12 +56,12 @@ test("more units may be removed than were supplied, which makes the supply negat
 const dear: MarketDefinition = { ...goods, maxQuantity: 60 };
 const refusals: readonly (readonly [string, CommandOf<"change-item">, object])[] = [
   [
-    "an item that is not there, as it was spelt",
+    "an unknown item name",
     change(inSession(0), { delta: 1 }, "nix"),
     { reason: "item-not-found", item: "nix" },
   ],
   [
-    "an id that is not there",
+    "an unknown item id",
     { kind: "change-item", id: inSession(0), item: { kind: "id", id: itemId(9) }, delta: 1 },
     { reason: "item-not-found", item: "9" },
   ],
@@ -71,20 +71,20 @@ const refusals: readonly (readonly [string, CommandOf<"change-item">, object])[]
     { reason: "insufficient-stock", id: 1, name: "Lamp", requested: 11, available: 10 },
   ],
   [
-    "a stock above what the market may hold",
+    "a stock above the maximum",
     change(inSession(0), { delta: 51, title: "many" }),
     { reason: "max-quantity-exceeded", id: 1, name: "Lamp", requested: 51, available: 50 },
   ],
 ];
 for (const [what, command, refusal] of refusals) {
-  test(`a change is refused because of ${what}, and changes nothing`, () => {
+  test(`change-item is refused for ${what}, and changes nothing`, () => {
     const shop = openShop(dear);
     assert.deepEqual(shop.runOne(command), { kind: "refused", position: 3, refusal });
     assert.deepEqual(shop.lastItems, []);
   });
 }
 
-test("a change with an idempotency key is applied once, and a retry gets the item as it was then", () => {
+test("repeating `change-item` with its idempotency key returns the original reply, and changes the stock only once", () => {
   const shop = openShop();
   const first = shop.runOne(change(underKey(1), { delta: 5 }));
   shop.runOne(change(inSession(0), { delta: 5 }));

@@ -1,4 +1,4 @@
-/** The replies and feed changes of the commands for items. */
+/** The replies, refusals and change-feed records of the item commands. */
 
 import { constant, optional, signed, varint } from "../../lib/codec.ts";
 import type { ShownChange } from "../../market/changes/change.ts";
@@ -35,7 +35,7 @@ export const itemChanged = change({
   code: 2,
   fields: {
     item: itemsTable.row,
-    /** Units added at `default`, or removed if negative. */
+    /** Units added at the location `default`, or removed if negative. */
     delta: signed(1),
     stocks: optional(2, stockChanges),
     isCount: optional(4, constant(true)),

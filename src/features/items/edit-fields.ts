@@ -10,7 +10,7 @@ import type { StockChanges } from "./stock-changes.ts";
 
 export const editFields = {
   priceMinor: optional(4, price),
-  /** Units added to the stock, or removed if negative, other than by a trade. */
+  /** Units to add to the stock, or to remove if negative. This is a delivery or a correction, not a sale. */
   delta: optional(16, signed(8)),
   texts: optional(
     64,
@@ -24,8 +24,14 @@ export const editFields = {
   terms: optional(128, termsChange),
 };
 
-/** `null` removes the item from its product, and an empty list removes its uses. */
+/**
+ * The fields that set an item's product and components. `product: null` removes the item from its product, and an empty
+ * `uses` removes its components.
+ */
 export const linkFields = { product: optional(1, nullable(productRequest)), uses: optional(2, usesRequest) };
 
-/** What changes about an item. Other fields stay as they are. `delta` is for the location `default`, `stocks` for others. */
+/**
+ * An edit of an item. Omitted fields keep their values. `delta` changes the stock at the location `default`, and
+ * `stocks` at other locations.
+ */
 export type ItemEdit = RecordOf<typeof editFields & typeof linkFields> & { readonly stocks?: StockChanges };

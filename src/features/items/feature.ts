@@ -1,4 +1,7 @@
-/** Items are added, edited, counted and restocked. Their table is in the kernel, because its ledger moves their units. */
+/**
+ * The commands that add, edit, count and restock items. The items table itself is in src/market, because the stock
+ * ledger there changes it.
+ */
 
 import type { RecordOf } from "../../lib/codec.ts";
 import { boolean, integer, optional, record, signed, varint } from "../../lib/codec.ts";
@@ -68,7 +71,7 @@ const addCommand = command({
 });
 
 export interface EditRequest extends ItemEdit {
-  /** A policy sets this callback, which runs once the edit is certain to succeed. */
+  /** A policy can set this callback. It runs just before the edit is applied, after all checks have passed. */
   readonly beforeEdit?: () => void;
   readonly item: ItemReference;
   /** The location to which `delta` or `count` applies. */
@@ -165,7 +168,7 @@ const editCommand = command({
     count: optional(
       32,
       record("a count", {
-        /** What somebody has counted on the shelf, held and committed units included. */
+        /** The units that were counted on the shelf, including held and committed units. */
         onHand: integer(0, requestLimits.stockMax, "a stock"),
         /** The units on hand when counting began. If that number has changed since, the stocktake is refused. */
         expected: varint(),
@@ -194,7 +197,7 @@ function asEdit({ title, topic, sku, ...others }: RecordOf<typeof changeBody>): 
   return { ...others, texts: { ...(title && { title }), ...(topic && { topic }), ...(sku && { sku }) } };
 }
 
-/** The part of `edit-item` that all versions of the rules have. */
+/** The older form of `edit-item`. It has fewer fields, but every rules version supports it. */
 const changeItem = command({
   ...editCommandDefaults,
   kind: "change-item",

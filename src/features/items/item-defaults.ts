@@ -1,4 +1,4 @@
-/** The default terms of new items and sales. */
+/** The market's default settings for new items and new sales, such as whether an item requires shipping. */
 
 import { boolean, constant, integer, nullable, optional, record } from "../../lib/codec.ts";
 import { command, noItems, nothing } from "../../market/core/command.ts";
@@ -41,7 +41,10 @@ const setDefaults = command({
     requiresShipping: fields.requiresShipping,
     coversBundles: optional(2, boolean),
     saleUnitsPerBuyer: optional(4, nullable(saleUnits)),
-    /** The request did not name `requiresShipping`, which the encoding cannot leave out. */
+    /**
+     * Set if the request omitted `requiresShipping`, whose old value then stays. The encoding cannot leave that field
+     * out.
+     */
     keepsShipping: optional(8, constant(true)),
   },
   loads: nothing,

@@ -30,7 +30,7 @@ const purchase = (sequence: number, quantity: number, customer?: string): Comman
 const reasonOf = (reply: Reply): string => (reply.kind === "refused" ? reply.refusal.reason : reply.kind);
 const stockOf = (shop: Shop): number | undefined => findItem(shop.market, lamp)?.quantity;
 
-test("a retired item cannot be ordered and is missing from lists, until it is brought back", () => {
+test("a retired item cannot be ordered and is left out of item lists, until it is no longer retired", () => {
   const shop = openShop();
   shop.runOne(edit(0, { terms: { retired: true } }));
   assert.equal(reasonOf(shop.runOne(purchase(1, 1))), "item-retired");
@@ -43,7 +43,7 @@ test("a retired item cannot be ordered and is missing from lists, until it is br
   assert.equal(listed().length, 3);
 });
 
-test("a customer's limit covers all orders and holds that were not cancelled, since it was set", () => {
+test("`maxPerCustomer` counts a customer's orders since the limit was set, except cancelled ones", () => {
   const shop = openShop();
   shop.runOne(purchase(0, 1, "Ann"));
   shop.runOne(edit(1, { terms: { maxPerCustomer: 3 } }));
@@ -59,7 +59,7 @@ test("a customer's limit covers all orders and holds that were not cancelled, si
   assert.equal(reasonOf(shop.runOne(purchase(9, 3, "Ann"))), "placed");
 });
 
-test("the clock for sale dates pauses when the leader's clock steps back slightly", () => {
+test("the time that sale dates are checked against does not go back when the leader's clock steps back slightly", () => {
   const shop = openShop();
   shop.runOne(edit(0, { terms: { availableFrom: at + 1_000, availableUntil: at + 2_000, maxPerOrder: 4 } }));
   const buy = (sequence: number, time: number, quantity = 1): string => {
@@ -76,7 +76,7 @@ test("the clock for sale dates pauses when the leader's clock steps back slightl
   assert.equal(buy(6, at + 1_500), "not-on-sale");
 });
 
-test("sale dates recover once a clock that was far ahead is corrected, except under rules version 4", () => {
+test("from rules version 5, the market's time goes back when a clock that was 30 seconds or more ahead is corrected", () => {
   const [day, year] = [86_400_000, 365 * 86_400_000];
   const shop = openShop(goods, 4);
   shop.runOne(edit(0, { terms: { availableUntil: at + day } }));
@@ -95,7 +95,7 @@ test("sale dates recover once a clock that was far ahead is corrected, except un
   }
 });
 
-test("a stocktake sets what is on hand, held units included, only if nothing has changed since", () => {
+test("a stocktake sets the units on hand, including held ones, and is refused if the expected number is out of date", () => {
   const shop = openShop();
   const hold = { hold: [1, 2, 3, 4], ticks: 9, ticksMax: 9, unitsMax: 9 } as const;
   shop.runOne({ kind: "hold", id: inSession(0), shape: "single", lines: [named("Lamp", 4)], ...hold });
@@ -105,7 +105,7 @@ test("a stocktake sets what is on hand, held units included, only if nothing has
   assert.equal(stockOf(shop), 5);
 });
 
-test("a renamed item is found by its new name only, and two items can swap their names", () => {
+test("a renamed item is found only by its new name, and another item can take its old name", () => {
   const shop = openShop();
   assert.equal(reasonOf(shop.runOne(edit(0, { texts: { name: "rope" } }))), "name-taken");
   shop.runOne(edit(1, { texts: { name: "LAMP" } }));

@@ -7,7 +7,10 @@ import type { ItemEdit } from "./edit-fields.ts";
 
 export const linkRules = ruleSet(
   {
-    /** Whether sales, products' terms and quotas survive edits of items (waiting-room/link-plan.ts). */
+    /**
+     * Whether an edit of an item's product or components is checked, so that it cannot bypass a sale, a product's
+     * limits or a shared quota (waiting-room/link-plan.ts).
+     */
     protectsLinks: false,
     /** How many variants and purchase counts one command may move to new product names. */
     renamedRowsMax: 100_000,

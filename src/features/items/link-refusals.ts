@@ -21,7 +21,10 @@ export const linkRefusals = [
 
 type Refusal = OneOf<typeof linkRefusals>;
 
-/** `item` is undefined for a new item. `others` counts the items that will join the product before it. */
+/**
+ * Refuses if the product has no room for another variant. `item` is undefined for a new item. `others` is the number of
+ * items that will join the product first.
+ */
 export function productRefusal(
   market: Market,
   item: Item | undefined,
@@ -35,7 +38,10 @@ export function productRefusal(
     : { reason: "out-of-range", what: "variants" };
 }
 
-/** `item` is undefined for a new item. */
+/**
+ * Checks the components of a bundle: each must exist, appear once, and not be a bundle itself. `item` is undefined for
+ * a new item.
+ */
 export function usesRefusal(market: Market, item: Item | undefined, uses: UsesRequest): Refusal | undefined {
   if (item !== undefined && uses.length > 0 && market.users.has(item.id))
     return { reason: "uses-nested", name: item.name };

@@ -1,4 +1,7 @@
-/** Locations are added, and units are transferred between them. market/items/item-stock.ts says how an item stores its units. */
+/**
+ * The commands that add stock locations and transfer units between them. market/items/item-stock.ts says how an item
+ * stores its units.
+ */
 
 import { type Described, integer, list, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
@@ -86,7 +89,7 @@ const unitsTransferred = change({
   show: ({ transfer }) => ({ number: 0, details: `"transfer":${renderTransfer(transfer)}` }),
 });
 
-/** Moves the free units of all lines atomically. */
+/** Moves free units from one location to another, for all lines or for none. */
 const transfer = command({
   ...commandDefaults,
   kind: "transfer",

@@ -1,6 +1,7 @@
 /**
- * A product is a group of items, called its variants. The product's terms apply to all variants together, in addition
- * to each item's own terms. Item commands add and remove variants (market/stock/link-items.ts).
+ * A product is a group of items, called its variants. The product's terms of sale (limits and sale dates) apply to all
+ * variants together, in addition to each item's own. Item commands add and remove variants
+ * (market/stock/link-items.ts).
  */
 
 import type { Described } from "../../lib/codec.ts";
@@ -63,7 +64,10 @@ export const unknownProduct = refusal(
   ({ product }) => product,
 );
 
-/** Changes all variants. `newName` must not be another product's. Returns undefined if there is no such product. */
+/**
+ * Changes a product's terms of sale and its name, in all its variants. No other product may have `newName`. Returns
+ * undefined if there is no such product.
+ */
 export function changeProduct(
   transaction: Transaction,
   given: string,
@@ -134,7 +138,7 @@ const productQuery = query({
   run: (market, { product }) => [findProduct(market, product) ?? []].flat(),
 });
 
-/** Looks up a product for the public, ignoring hidden variants. */
+/** Looks up a product for buyers and strangers, without counting hidden variants. */
 const publicProductQuery = query({
   kind: "public-product",
   code: 141,

@@ -88,7 +88,7 @@ export function applyEdit(
   const { name, title = item.title, topic = item.topic, sku } = texts;
   moveUnits(transaction, item, "supply", "free", delta);
   const elsewhere = stocks && { stocks: changeStocks(transaction, item, stocks) };
-  // Set the components before renaming the item, because they were validated against the old names.
+  // Set the components before renaming the item, because they were validated against the names before this edit.
   if (uses !== undefined) setUses(market, item, uses);
   if (product !== undefined) changeProduct(transaction, item, product);
   if (priceMinor !== undefined) item.priceMinor = priceMinor;
@@ -115,7 +115,7 @@ function restockRuleAt(market: Market, tick: number): RestockRule | undefined {
   return rule !== undefined && tick % rule.everyTicks === 0 ? rule : undefined;
 }
 
-/** The units that the rule adds to the item; 0 unless it has run low. */
+/** Returns how many units the restock rule adds to the item, which is 0 unless its stock is low. */
 function unitsToRestock(rule: RestockRule, item: Market["items"][number]): number {
   const existing = item.quantity + item.held;
   const units = rule.to - existing;
@@ -123,10 +123,13 @@ function unitsToRestock(rule: RestockRule, item: Market["items"][number]): numbe
   return item.supplied + units > Number.MAX_SAFE_INTEGER ? 0 : units;
 }
 
-/** A restock of more items empties the caches instead of naming each item. */
+/** If a tick may restock more items than this, the write set invalidates all cached items instead of listing them. */
 const namedRestocksMax = 1_000;
 
-/** Adds the items that a tick may restock: those that are low, and those that may be low by then. */
+/**
+ * Adds to the write set the items that a tick may restock: those that are low now, and those that pending entries may
+ * change first.
+ */
 export function addRestockedItems(writeSet: WriteSet): void {
   const rule = restockRuleAt(writeSet.market, writeSet.tick);
   if (rule === undefined) return;
@@ -137,7 +140,7 @@ export function addRestockedItems(writeSet: WriteSet): void {
   else for (const { id } of low) writeSet.items.add(id);
 }
 
-/** Restock the items that have run low, if the rule applies at this tick. */
+/** Restocks the items that have run low, if the market's restock rule applies at this tick. */
 export function restockItems(transaction: Transaction): void {
   const { market } = transaction;
   const rule = restockRuleAt(market, market.ticks);

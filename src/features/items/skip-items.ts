@@ -1,6 +1,6 @@
 /**
- * A restored market begins with this command, so that a dropped item's id never names other goods. Ids are array
- * indexes and have no gaps, so a retired item without stock takes each skipped id.
+ * Uses up the ids of the items that a point-in-time restore has dropped, so that those ids never name other goods. Ids
+ * are array indexes and cannot have gaps, so each skipped id gets a retired item without stock.
  */
 import { integer } from "../../lib/codec.ts";
 import { allItemsAffected, command, nothing } from "../../market/core/command.ts";

@@ -1,4 +1,6 @@
-/** Changes of an item's units at its locations, other than by trades. */
+/**
+ * Checks and applies changes that the shop makes to an item's stock at its locations, such as deliveries and transfers.
+ */
 import { type Described, record, signed } from "../../lib/codec.ts";
 import {
   defaultLocation,
@@ -74,7 +76,7 @@ export function changeStocks(transaction: Transaction, item: Item, changes: Stoc
   });
 }
 
-/** `item` must be in its state after the changes. */
+/** Converts stock changes to movements for the change feed. `item` must already reflect the changes. */
 export const stockMovements = (item: ItemRow, changes: StockChanges): readonly StockMovement[] =>
   changes
     .filter(({ delta }) => delta !== 0)

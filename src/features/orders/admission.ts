@@ -1,13 +1,19 @@
-/** A buyer's place in a sale's queue, as orders and holds carry it. A front-end takes it from a ticket that it has verified. */
+/**
+ * An admission is a buyer's place in a sale's queue, as it appears in `place` and `hold` commands. A front-end copies
+ * it from the buyer's ticket, after verifying the signature.
+ */
 import { type Described, integer, record } from "../../lib/codec.ts";
 import { hash, text } from "../../market/values/field-codecs.ts";
 
 export const lotBits = 52;
-/** The highest arrival second, over a year after the opening. A higher value would make the rank an unsafe integer. */
+/**
+ * The latest arrival time, in seconds after a sale opens (over a year). A higher value would make the buyer's rank an
+ * unsafe integer.
+ */
 export const arrivalMax = 2 ** 25 - 2;
 
 export const admission = record("an admission", {
-  /** The sale's nonce. */
+  /** The random nonce that identifies the sale. */
   sale: hash,
   customer: text("a customer"),
   arrival: integer(0, arrivalMax, "an arrival"),

@@ -1,6 +1,7 @@
 /**
- * Checks and allocates the units of a request in one step, so that what was checked is what is taken. The demand on each
- * item is summed over all lines first, because several lines may take the same item, directly or through `uses`.
+ * Checks the stock for a request and chooses the locations in one step, so that exactly the checked units are taken.
+ * The demand on each item is first summed over all lines, because several lines may need the same item, directly or as
+ * a component of a bundle.
  */
 import type { ItemId } from "../../lib/units.ts";
 import { coversBundles } from "../../market/items/bundle-terms.ts";
@@ -19,7 +20,7 @@ type Refusal = OneOf<typeof allocationRefusals>;
 
 const tooManyParts = { reason: "out-of-range", what: "parts" } as const;
 
-/** What a request needs of one item. */
+/** The units of one item that a request needs, over all its lines. */
 interface Demand {
   readonly item: Item;
   /** The first line that needs the item. */
@@ -31,7 +32,10 @@ interface Demand {
   isComplete: boolean;
 }
 
-/** Most requests are filled from their first locations, so an item's other locations are read only when needed. */
+/**
+ * Returns the item's free units at a location, minus those already allocated. Locations are read lazily, because most
+ * requests are filled from the first few.
+ */
 function freeUnitsAt(demand: Demand, location: string): number {
   const { item, free } = demand;
   if (!free.has(location) && !demand.isComplete) {
@@ -43,8 +47,9 @@ function freeUnitsAt(demand: Demand, location: string): number {
 }
 
 /**
- * Allocates units to the lines. It prefers the first location that can fill the whole request, and otherwise takes from
- * one location after another. Units that a changed basket drops count as free.
+ * Chooses the locations from which each line takes its units. It prefers the first location that can fill the whole
+ * request, and otherwise takes from one location after another. Units that the same command gives back
+ * (`basket.dropped`) count as free.
  */
 export function allocate(
   market: Market,
@@ -93,7 +98,7 @@ export function allocate(
   return partsOf(allocated).length > requestLimits.partsPerOrder ? tooManyParts : allocated;
 }
 
-/** Returns the data that a line stores about one component, without its locations. */
+/** Returns what an order line stores about one component of a bundle, without its locations. */
 export function lineUseOf(
   market: Market,
   { id, units }: { readonly id: ItemId; readonly units: number },
@@ -154,8 +159,8 @@ function bestStockedLocation(demands: readonly Demand[], locations: readonly str
 }
 
 /**
- * Builds the refusal for insufficient stock at the given locations. The units that the basket keeps are part of the
- * request, and not held for others.
+ * Builds the `insufficient-stock` refusal for the given locations. Units that a changed hold keeps are reported as
+ * requested and available, not as held by others.
  */
 function shortage(
   demand: Demand,

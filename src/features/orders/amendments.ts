@@ -1,4 +1,7 @@
-/** Refunds without goods, reversals of refunds, and changes of an order's metadata. None moves units. */
+/**
+ * The commands that amend an order without moving units: refunds without a return, reversals of refunds, and metadata
+ * changes.
+ */
 
 import { varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
@@ -17,7 +20,10 @@ import { unknownLinesWork } from "../../market/values/work.ts";
 import { correctionsSince, integritySince } from "../../market/versions.ts";
 import { orderStateReply, refundTooLarge, reversalRefusals, stateReply } from "./replies.ts";
 
-/** Limits the events of each repeatable kind, because an order's reply lists all its events. */
+/**
+ * Maximum number of events of one kind, such as refunds, per order. A limit is needed because a reply lists all events
+ * of the order.
+ */
 export const eventsOfKindMax = 100;
 
 export const tooManyEvents = refusal("too-many-changes", 202, {});
@@ -66,7 +72,7 @@ const refund = command({
     const state = orderState(transaction, order);
     if (state === undefined) return { reason: "order-not-found", order } as const;
     const available = state.order.side === "buy" ? refundableAmount(state) : 0;
-    // A cancelled order has a refundable amount only if a refund was reversed.
+    // A cancellation refunds everything, so a cancelled order can be refunded again only after a refund was reversed.
     if (state.cancellation && available === 0) return { reason: "already-cancelled", order } as const;
     if (line !== undefined && line >= state.order.lines.length)
       return { reason: "line-not-found", line } as const;

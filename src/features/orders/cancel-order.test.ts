@@ -25,7 +25,7 @@ function stockOf(shop: Shop, name: string): readonly (number | undefined)[] {
   return [item?.quantity, item?.volume, item?.supplied];
 }
 
-test("a cancelled purchase returns its units to every item, but still counts as volume", () => {
+test("cancelling a purchase returns the units of all its lines to stock, and does not lower the items' traded volume", () => {
   const shop = openShop();
   const placed = shop.runOne(
     order(inSession(0), "buy", named("Lamp", 3), named("Rope", 5), named("LAMP", 1)),
@@ -58,7 +58,7 @@ test("a cancelled sell order removes its units from the stock again", () => {
   assert.deepEqual(stockOf(shop, "Lamp"), [10, 4, 10]);
 });
 
-test("a sell order cannot be cancelled if its units were sold since, and nothing changes", () => {
+test("cancelling a sell order is refused, without any change, if its units have since been bought", () => {
   const shop = openShop();
   shop.run([
     order(inSession(0), "sell", named("Rope", 1), named("Lamp", 4)),
@@ -80,12 +80,12 @@ test("a sell order cannot be cancelled if its units were sold since, and nothing
       [51, 1, 50],
     ],
   );
-  // Once the units are back in stock, the sale can be cancelled.
+  // Once the units are back in stock, the sell order can be cancelled.
   shop.runOne(order(inSession(3), "sell", named("Lamp", 1)));
   assert.equal(shop.runOne(cancellation(inSession(4))).kind, "cancelled");
 });
 
-test("a purchase can be cancelled after a restock, which lifts the stock above the maximum", () => {
+test("a purchase can be cancelled even if the returned units lift the stock above the market's maximum", () => {
   const shop = openShop({ ...goods, maxQuantity: 50 });
   shop.run([order(inSession(0), "buy", named("Rope", 5)), order(inSession(1), "sell", named("Rope", 5))]);
   assert.equal(shop.runOne(cancellation(inSession(2))).kind, "cancelled");
@@ -120,7 +120,7 @@ for (const [where, entries] of [
   });
 }
 
-test("cancelling an unknown order fails, and does not affect a later order with that number", () => {
+test("cancelling an order number that does not exist yet is refused, and does not affect the order that later gets it", () => {
   const shop = openShop();
   const { replies } = shop.run([
     cancellation(inSession(0), 0),
@@ -134,7 +134,7 @@ test("cancelling an unknown order fails, and does not affect a later order with 
   );
 });
 
-test("a retried cancellation gets the cancelled order again; the same key for another order is refused", () => {
+test("repeating a cancellation returns the stored reply, and reusing its idempotency key for another order is refused", () => {
   const shop = openShop();
   shop.run([order(inSession(0), "buy", named("Lamp", 1)), order(inSession(1), "buy", named("Lamp", 1))]);
   shop.runOne(cancellation(underKey(1)));

@@ -28,7 +28,7 @@ type Refusal =
   | OneOf<typeof stockRefusals>
   | ValueOf<typeof outOfRange | typeof nothingToWriteOff | typeof hasShippedUnits>;
 
-/** Returns the order if its units can still be returned, and otherwise a refusal. */
+/** Returns the order's state, or a refusal if the order does not exist or is already cancelled. */
 export function reversibleOrder(
   transaction: Transaction,
   number: OrderNumber,
@@ -80,7 +80,7 @@ function firstRefusal(market: Market, items: readonly Item[], sign: number): Ref
   return undefined;
 }
 
-/** Returned units are refused only if the stock would no longer be an exact integer. */
+/** Refuses to put cancelled units back only if the stock would no longer be a safe integer. */
 function returnRefusal({ quantity, requested }: Item): Refusal | undefined {
   return Number.isSafeInteger(quantity + requested)
     ? undefined

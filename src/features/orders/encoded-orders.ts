@@ -1,6 +1,6 @@
 /**
- * The orders of one request, encoded as they are parsed. Parsed orders take forty times as much memory, and a large
- * batch waits for some time until its last orders are submitted.
+ * Keeps the orders of one batch request in encoded form, encoding each as soon as it is parsed. Parsed orders take
+ * forty times as much memory, and the last orders of a large batch wait a while before they are submitted.
  */
 
 import { assert } from "../../lib/assert.ts";
@@ -16,13 +16,13 @@ import { orderWork } from "../../market/values/work.ts";
 import type { OrderRequest } from "./order-request.ts";
 import { orderBody, placeCommandCode } from "./order-request.ts";
 
-/** All calls share this buffer. */
+/** A buffer that all instances of `EncodedOrders` reuse for encoding. */
 const scratch = new ByteWriter(4_096);
 
-/** In the command, the request id follows this body. */
+/** The encoding of an order without its request id, which follows it in the `place` command. */
 const body = record("an order", orderBody);
 
-/** Reads the result of `EncodedOrders.bodies`. */
+/** Decodes the bytes that `EncodedOrders.bodies` returns. */
 export function decodeOrderRequests(bytes: Uint8Array): readonly OrderRequest[] {
   const orders: OrderRequest[] = [];
   for (const reader = new ByteReader(bytes); reader.remaining > 0; ) {
@@ -39,7 +39,7 @@ export class EncodedOrders {
   readonly #ends: number[] = [];
   readonly #works: number[] = [];
   readonly #hashes = new ByteWriter(256);
-  /** The total work of all orders (work.ts). */
+  /** The estimated cost of applying all orders (market/values/work.ts). */
   work = 0;
 
   get count(): number {
@@ -60,7 +60,7 @@ export class EncodedOrders {
     return work;
   }
 
-  /** Hash of the whole request: the number of orders, and each order at its place. */
+  /** Returns a hash of the whole request, which covers the number of orders, their contents and their sequence. */
   contentHash(): Hash128 {
     const whole = new ByteWriter(this.#hashes.length + 8);
     whole.varint(this.count);
@@ -77,7 +77,10 @@ export class EncodedOrders {
     this.work += work;
   }
 
-  /** Returns the shortest range of orders [`from`, `to`) that costs at least `partWork`, or all remaining orders. */
+  /**
+   * Finds the shortest range of orders [`from`, `to`) whose estimated cost reaches `partWork`. If there is none, the
+   * range has all remaining orders.
+   */
   partFrom(from: number, partWork: number): { readonly to: number; readonly work: number } {
     let to = from;
     let work = 0;
@@ -85,12 +88,12 @@ export class EncodedOrders {
     return { to, work };
   }
 
-  /** The orders from `from` up to just before `to`, without request ids. */
+  /** Returns the encoded orders in the range [`from`, `to`), without request ids. */
   bodies(from: number, to: number): Uint8Array {
     return this.#bodies.peek().subarray(this.#ends[from - 1] ?? 0, this.#ends[to - 1]);
   }
 
-  /** Encode the command that places the order at `place` under the request id `id`. */
+  /** Encodes the `place` command for the order at index `place`, with the request id `id`. */
   command(place: number, id: RequestId, by?: Actor): Uint8Array {
     const end = this.#ends[place];
     assert(end !== undefined, () => `order ${place} of ${this.count}`);

@@ -57,15 +57,20 @@ const exchangeBody = {
   returned: record("a return", returnBody),
   ...linesBody,
   adjustments: orderBody.adjustments,
-  /** The price difference agreed with the buyer. The exchange is refused if the actual difference is another. */
+  /** The price difference agreed with the buyer. The exchange is refused if the actual difference is not the same. */
   expected: optional(1024, record("an expected difference", difference)),
-  /** The customer's offer from a waiting list, whose units the new order takes instead of free ones. */
+  /**
+   * The id of a waiting-list offer to this customer. The new order then takes the offer's units instead of free ones.
+   */
   offer: optional(2048, hash),
 };
 export type ExchangeRequest = RecordOf<typeof exchangeBody>;
 
 export interface OfferedUnits {
-  /** Set by the policy that has checked `offer`. `sell` moves and counts the units, calls `place`, and ends the offer. */
+  /**
+   * Set by the policy that has checked `offer`. `sell` moves the offer's units, adds them to the purchase counts, calls
+   * `place`, and ends the offer.
+   */
   readonly offered?: {
     readonly lines: readonly OrderLine[];
     sell(place: () => PlacedDecision): PlacedDecision;
@@ -76,11 +81,11 @@ export interface ExchangePlan extends ReturnPlan {
   /** The customer of the new order. */
   readonly customer: string | undefined;
   readonly returned: readonly OrderLine[];
-  /** The returned lines whose units go back to where they came from. The new order may take these units. */
+  /** The returned lines whose units go back to their original locations. The new order may take these units. */
   readonly restocked: readonly OrderLine[];
 }
 
-/** Checks the returned half of an exchange. It changes nothing. */
+/** Checks the return that is part of an exchange, without changing anything. */
 export function planExchange(
   transaction: Transaction,
   request: ExchangeRequest,
@@ -99,7 +104,9 @@ export function planExchange(
   return { ...plan, customer, returned, restocked: restock ? returned.filter(goesBack) : [] };
 }
 
-/** The texts that the new order of the same customer takes from the old one. */
+/**
+ * Returns the reference and metadata that the new order inherits from the old order, if both have the same customer.
+ */
 function inheritedTexts(state: OrderState, request: ExchangeRequest) {
   const { reference = state.order.reference } = request;
   const isBeingErased = metadataOwner(state) !== state.order.customer;
@@ -159,7 +166,7 @@ const exchange = command({
   affects(request, writeSet) {
     writeSet.addItemsOfOrder(request.order);
     affectsLines(request, writeSet);
-    // An offer may hold parts that its item no longer uses.
+    // An offer may hold components that its bundle no longer has, so the affected items are unknown.
     if (request.offer !== undefined) writeSet.all = true;
     writeSet.forecast.orders++;
   },

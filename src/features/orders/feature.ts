@@ -1,4 +1,7 @@
-/** Orders are placed and cancelled. Their rows grow without bound, so the store keeps them, in tables that are tuned by hand. */
+/**
+ * The commands that place and cancel orders. Orders grow without bound, so they are not kept in memory, but in
+ * hand-tuned tables of the store.
+ */
 
 import { bytes, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
@@ -88,7 +91,10 @@ const cancelCommand = command({
   describe: ({ order, writeOff }) => `cancel ${writeOff ? "and write off " : ""}order ${order}`,
 });
 
-/** This query needs version 5 of the protocol. The reply has one row for each order of `EncodedOrders.bodies`. */
+/**
+ * Estimates the stock-dependent cost of each order in `EncodedOrders.bodies`, one row per order. It needs version 5 of
+ * the protocol.
+ */
 const orderWorkQuery = query({
   kind: "stock-work",
   code: 15,

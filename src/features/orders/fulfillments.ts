@@ -1,6 +1,6 @@
 /**
- * Shipping takes an order's committed units off the shelf. Neither it nor its undoing changes how many units can be bought,
- * unless the parcel leaves from a location that does not sell.
+ * The commands for fulfillments. Shipping takes an order's committed units off the shelf. Shipping, or undoing it, does
+ * not change how many units can be bought, unless the parcel leaves from a location that does not sell.
  */
 
 import { constant, optional, varint } from "../../lib/codec.ts";
@@ -35,7 +35,10 @@ import { repeatsLine } from "./returns.ts";
 const unitsIn = (lines: readonly { readonly quantity: number }[]): number =>
   lines.reduce((sum, { quantity }) => sum + quantity, 0);
 
-/** Each event lists the parts that it has moved, so a large order is allowed fewer shipping events. */
+/**
+ * Refuses if the order has too many shipping events. Each event lists every item and location that it moved, so a large
+ * order is allowed fewer events.
+ */
 function shippingLimitRefusal(state: OrderState, kind: OrderEvent["kind"]) {
   const { events = [] } = state;
   const parts = events.reduce((sum, event) => sum + ("moved" in event ? event.moved.length : 0), 0);
@@ -97,7 +100,10 @@ const fulfill = command({
     lines: optional(1, lineQuantities),
     tracking: trackingField,
     location: optional(4, locationName),
-    /** Refuse a tracking text that the order has already, so that a table of parcels can be sent again. */
+    /**
+     * Refuses the fulfillment if the order already has one with this tracking text. This makes it safe to upload a list
+     * of parcels again.
+     */
     once: optional(8, constant(true)),
   },
   problem: ({ lines = [] }) => (repeatsLine(lines) ? "a fulfilment lists the same line twice" : undefined),

@@ -1,4 +1,7 @@
-/** An order as it is requested. All of its lines are filled, or none. */
+/**
+ * The fields of an order request, which holds and exchanges share, and the estimate of what such a request costs to
+ * apply.
+ */
 
 import type { Described, RecordOf } from "../../lib/codec.ts";
 import { flag, list, optional, record, varint } from "../../lib/codec.ts";
@@ -28,7 +31,10 @@ export const requestedLines = list(line, 1, requestLimits.linesPerOrder, "a numb
 
 /** Where the units of a purchase may come from. */
 export const sourcing = record("a choice of locations", {
-  /** The locations to take units from, in order of preference. The default is all that sell, in the order of their creation. */
+  /**
+   * The locations to take units from, in order of preference. The default is all selling locations, in the order of
+   * their creation.
+   */
   from: optional(1, perLocation(locationName)),
   /** All units must come from one location. */
   isWhole: flag(2),
@@ -67,7 +73,10 @@ export function affectsLines({ lines }: Pick<LinesRequest, "lines">, writeSet: W
   for (const { item } of lines) writeSet.addItem(item);
 }
 
-/** Assumption: a line that takes some fraction of an item's units takes them from the same fraction of its locations. */
+/**
+ * Estimates the cost of taking `units` from an item's locations. Assumption: a line that takes some fraction of the
+ * item's units touches the same fraction of its locations.
+ */
 function workForLocations(item: Item | undefined, units: number): number {
   if (item?.places === undefined) return 0;
   const { length } = item.places;

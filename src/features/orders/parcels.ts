@@ -1,4 +1,7 @@
-/** Which units a parcel takes, and from which shelves. market/stock/rebooking.ts explains displaced units. */
+/**
+ * Decides which committed units a parcel takes, and from which location it ships. market/stock/rebooking.ts explains
+ * what happens if that is not where the units are booked.
+ */
 import {
   committedParts,
   countUnits,
@@ -29,7 +32,10 @@ interface Parcel {
   readonly location?: string;
 }
 
-/** `available` counts all units physically at that location, including units sold to others. */
+/**
+ * Refuses a shipment because its location has too few units. `available` counts all units physically there, including
+ * those sold to others.
+ */
 export const notAtLocation = refusal("not-at-location", 246, {
   ...itemRefusalFields,
   ...quantityRefusalFields,
@@ -54,8 +60,9 @@ export function shelfRefusal(market: Market, parcel: Parcel) {
 }
 
 /**
- * Chooses the units of a parcel. By default they ship from where they are booked. If other parcels have emptied that
- * location, and their own units are left at a single location that can fill this parcel, it ships from there.
+ * Chooses the units of a parcel and its location. By default, units ship from where they are booked. But earlier
+ * parcels may have emptied that location, leaving their own booked units elsewhere. If those are all at one location
+ * that can fill this parcel, it ships from there.
  */
 export function packParcel(
   market: Market,
@@ -76,7 +83,10 @@ export function packParcel(
   return elsewhere && shelfRefusal(market, elsewhere) === undefined ? elsewhere : { moved };
 }
 
-/** Corrects the shelves when a parcel leaves from its location (`sign` -1), or comes back to it (1). */
+/**
+ * Records that a parcel left from (`sign` -1) or came back to (`sign` 1) another location than where its units are
+ * booked.
+ */
 export function displaceParcel(transaction: Transaction, { moved, location }: Parcel, sign: 1 | -1): void {
   if (location === undefined) return;
   for (const { id, quantity, location: booked = defaultLocation } of moved)

@@ -55,7 +55,7 @@ test("a sell order adds stock and counts as volume", () => {
   assert.deepEqual([item?.quantity, item?.volume, item?.supplied], [15, 5, 10]);
 });
 
-test("an order by id stores the canonical name", () => {
+test("an order that refers to an item by id stores the item's name in its line", () => {
   const reply = openShop().runOne(order(inSession(0), "buy", { item: lampId, quantity: 1 }));
   assert.equal(reply.kind === "placed" && reply.order.lines[0]?.name, "Lamp");
 });
@@ -101,13 +101,13 @@ const refusals: readonly RefusalCase[] = [
     refusal: { reason: "side-not-allowed", side: "sell" },
   },
   {
-    of: "an unknown name, as it was spelt",
+    of: "an unknown item name",
     side: "buy",
     lines: [named("Lamp", 1), named("Nix", 1)],
     refusal: { reason: "item-not-found", line: 1, item: "Nix" },
   },
   {
-    of: "an unknown id",
+    of: "an unknown item id",
     side: "buy",
     lines: [{ item: { kind: "id", id: itemId(9) }, quantity: 1 }],
     refusal: { reason: "item-not-found", line: 0, item: "9" },
@@ -119,38 +119,38 @@ const refusals: readonly RefusalCase[] = [
     refusal: { reason: "item-not-found", line: 0, item: "0" },
   },
   {
-    of: "a name that differs in another letter than A to Z",
+    of: "a name that differs in the case of a non-ASCII letter",
     side: "sell",
     lines: [named("äpfel", 1)],
     refusal: { reason: "item-not-found", line: 0, item: "äpfel" },
   },
   {
-    of: "more than there is",
+    of: "a quantity above the stock",
     side: "buy",
     lines: [named("Rope", 1), named("Lamp", 11)],
     refusal: { reason: "insufficient-stock", line: 1, ...lamp, requested: 11, available: 10 },
   },
   {
-    of: "lines that only together are more than there is",
+    of: "lines whose sum exceeds the stock",
     side: "buy",
     lines: [named("Rope", 1), named("Lamp", 6), { item: lampId, quantity: 5 }],
     refusal: { reason: "insufficient-stock", line: 1, ...lamp, requested: 11, available: 10 },
   },
   {
-    of: "more than one order may have",
+    of: "a quantity above the maximum per order",
     side: "buy",
     lines: [named("Rope", 30), named("rope", 11)],
     refusal: { reason: "max-quantity-exceeded", line: 0, ...rope, requested: 41, available: 40 },
   },
   {
-    of: "a sale beyond what the market may hold",
+    of: "selling more than the maximum stock allows",
     definition: { ...goods, maxQuantity: 60 },
     side: "sell",
     lines: [named("Rope", 6), named("Rope", 5)],
     refusal: { reason: "max-quantity-exceeded", line: 0, ...rope, requested: 11, available: 10 },
   },
   {
-    of: "a sale beyond the largest stock there can be",
+    of: "selling beyond the largest possible stock",
     definition: dear,
     side: "sell",
     lines: [named("Lamp", 1)],
@@ -169,7 +169,7 @@ const refusals: readonly RefusalCase[] = [
     refusal: { reason: "price-changed", line: 0, ...lamp, priceMinor: 500, limitMinor: 501 },
   },
   {
-    of: "a total that no safe integer holds",
+    of: "a total above the largest safe integer",
     definition: dear,
     side: "buy",
     lines: [named("Lamp", 9_000), named("Lamp", 8)],
@@ -193,13 +193,13 @@ for (const { of, definition, side, lines, refusal } of refusals) {
   });
 }
 
-test("an order is filled if the price is exactly its limit", () => {
+test("an order is filled if the item's price equals the order's price limit", () => {
   const shop = openShop();
   assert.equal(shop.runOne(order(inSession(0), "buy", named("Lamp", 1, 500))).kind, "placed");
   assert.equal(shop.runOne(order(inSession(1), "sell", named("Lamp", 1, 500))).kind, "placed");
 });
 
-test("an order may take the whole stock, fill it to the maximum, and have the largest total", () => {
+test("orders at the limits are accepted: buying the whole stock, selling up to the maximum stock, and the largest total", () => {
   assert.equal(openShop().runOne(order(inSession(0), "buy", named("Lamp", 10))).kind, "placed");
   assert.equal(
     openShop({ ...goods, maxQuantity: 60 }).runOne(order(inSession(0), "sell", named("Rope", 10))).kind,
@@ -209,7 +209,7 @@ test("an order may take the whole stock, fill it to the maximum, and have the la
   assert.equal(reply.kind === "placed" && reply.order.totalMinor, 9_007_000_000_000_000);
 });
 
-test("several lines for one item are filled under its canonical name, however they are spelt", () => {
+test("an order may name one item in several lines with different spellings, and each line stores the canonical name", () => {
   const reply = openShop().runOne(order(inSession(0), "buy", named("Lamp", 4), named("lamp", 6)));
   assert.ok(reply.kind === "placed");
   assert.deepEqual(

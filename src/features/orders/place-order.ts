@@ -1,6 +1,6 @@
 /**
- * Decides an order: all of its lines are filled, or none. All checks come before the first change, so a refused
- * order changes nothing. Whatever reserves units uses the same checks.
+ * Decides an order: all of its lines are filled, or none. All checks come before the first change, so a refused order
+ * changes nothing. Holds and exchanges use the same checks.
  */
 
 import { present } from "../../lib/assert.ts";
@@ -32,8 +32,8 @@ type Refusal = OneOf<typeof lineRefusals>;
 export type InvalidAdjustments = ValueOf<typeof invalidAdjustments>;
 
 /**
- * Decides an order that has passed the policies of `place` in app/policies.ts, such as those of waiting lists and sales.
- * If several reasons for a refusal apply, the order of the checks decides, then the order of the lines.
+ * Decides an order that has passed the policies of `place` in app/policies.ts, such as those of waiting lists and
+ * sales. If there are several reasons to refuse it, the first failing check wins, and within a check the first line.
  */
 export function placeOrder(
   transaction: Transaction,
@@ -172,8 +172,8 @@ function checkPrice(side: Side, item: Item, request: LineRequest, line: number):
 }
 
 /**
- * The total is exact if it is within the limit. Rounding cannot bring a larger total below the limit, which has the
- * form 2^n − 1.
+ * Sums the prices of the lines. The result is exact up to `totalMinorMax`. Rounding cannot bring a larger total below
+ * that limit, because it has the form 2^n − 1.
  */
 export function totalOf(lines: readonly OrderLine[]): number {
   let sum = 0;
@@ -197,8 +197,8 @@ function pricedLines(
 }
 
 /**
- * Orders store the canonical name, so that reports by name do not split an item by its spellings. Rules version 1
- * stored the caller's spelling.
+ * Returns the item name that an order line stores: the canonical name, so that reports do not split an item by
+ * spelling. Rules version 1 stored the caller's spelling.
  */
 function orderLineName(market: Market, item: Item, reference: ItemReference): string {
   return orderRules.of(market).ordersUseCanonicalNames || reference.kind !== "name"
@@ -220,8 +220,8 @@ function detailsOf(
 }
 
 /**
- * Records an order whose units have been moved, and marks the units that need shipping as committed. The caller has
- * checked the details.
+ * Records a new order, and marks the units that need shipping as committed. The caller has already moved the stock and
+ * validated the request.
  */
 export function addOrder(
   transaction: Transaction,
@@ -249,7 +249,7 @@ export function addOrder(
   return { kind: "placed", order };
 }
 
-/** Copies the texts that are given, so that absent ones stay absent. */
+/** Copies `reference` and `customer` to a row, without creating properties for absent ones. */
 export function setOrderTexts(
   row: Pick<Mutable<OrderRow>, "reference" | "customer">,
   { reference, customer }: Pick<OrderRow, "reference" | "customer">,

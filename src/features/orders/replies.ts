@@ -35,7 +35,9 @@ export const cancelledReply = reply({
   describe: ({ order }) => `order ${order.number} is cancelled`,
 });
 
-/** Units were returned, or the rest of the order was cancelled at `cancelledAt`. */
+/**
+ * The reply to a return, or to the cancellation of an order that has returns. Only the cancellation sets `cancelledAt`.
+ */
 export const returnedReply = reply({
   kind: "returned",
   code: 12,
@@ -63,7 +65,7 @@ export const orderStateReply = reply({
 export const stateReply = ({ cancellation, ...history }: OrderState) =>
   ({ kind: "order-state", ...history, ...(cancellation && { cancelledAt: cancellation.at }) }) as const;
 
-/** `available` is the amount that can still be refunded. */
+/** Refuses a refund that is too large. `available` is the amount that can still be refunded. */
 export const refundTooLarge = refusal(
   "refund-too-large",
   190,
@@ -129,13 +131,16 @@ export const lineRefusals = [
 
 const orderRefusalFields = { order: varint<OrderNumber>() };
 
-/** The refusals for orders that can be neither cancelled nor returned. */
+/** The refusals for a change of an order that does not exist or is already cancelled. */
 export const reversalRefusals = [
   refusal("order-not-found", 8, orderRefusalFields, ({ order }) => `${order}`),
   refusal("already-cancelled", 9, orderRefusalFields, ({ order }) => `${order}`),
 ] as const;
 
-/** The request became an order that was shipped, and that a restore has dropped. See holds/shipped-orders.ts. */
+/**
+ * Refuses a repeated request whose original order was shipped and then dropped by a restore. See
+ * holds/shipped-orders.ts.
+ */
 export const shippedBeforeRestore = refusal(
   "shipped-before-restore",
   162,

@@ -36,7 +36,7 @@ function soldShop(): Shop {
   return shop;
 }
 
-test("a return applies once and atomically, and a later cancellation restocks only the remaining units", () => {
+test("a return restocks all its lines or none, and a later cancellation restocks only the units not yet returned", () => {
   const shop = soldShop();
   assert.equal(reasonOf(shop.runOne(giveBack(1, { 1: 2, 2: 3 }))), "returned");
   assert.deepEqual(stocks(shop), [9, 46]);
@@ -55,7 +55,7 @@ test("a return applies once and atomically, and a later cancellation restocks on
   assert.equal(shop.recomputedHash(), formatHash(counters(shop.market).hash));
 });
 
-test("a retried return changes nothing, and its reply omits later returns", () => {
+test("repeating a return request does not restock its units a second time", () => {
   const shop = soldShop();
   const command = giveBack(1, { 1: 2 });
   const answer = shop.runOne(command);
@@ -66,7 +66,7 @@ test("a retried return changes nothing, and its reply omits later returns", () =
   assert.deepEqual(stocks(shop), [6, 47]);
 });
 
-test("units that are written off leave the supply, and no longer count towards the buyer's limit", () => {
+test("units returned without restocking do not go back on sale, and no longer count towards the customer's limit", () => {
   const shop = soldShop();
   const lamp = { kind: "name", name: "Lamp" } as const;
   shop.runOne({ kind: "edit-item", id: inSession(1), item: lamp, terms: { maxPerCustomer: 2 } });
@@ -79,7 +79,7 @@ test("units that are written off leave the supply, and no longer count towards t
   assert.equal(buy(5), "placed");
 });
 
-test("a return against a sell order is refused", () => {
+test("returning units of a sell order or of an unknown order is refused", () => {
   const shop = openShop();
   shop.runOne(order(inSession(0), "sell", named("Lamp", 1)));
   assert.equal(reasonOf(shop.runOne(giveBack(1, { 0: 1 }))), "return-too-large");

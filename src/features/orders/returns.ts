@@ -1,7 +1,7 @@
 /**
- * A buyer returns some units of an order, atomically for all named lines. Like a cancellation, that does not change the
- * order or the items' volumes: the trade took place. Units that cannot be sold again leave the supply. Other units go
- * back to where the line took them, or to the location that the request names.
+ * Decides returns: a buyer gives back some units of an order, for all named lines or for none. Like a cancellation, a
+ * return does not change the order's row or the items' traded volumes. Units that cannot be sold again are written off.
+ * The others go back to the location that they came from, or to the one that the request names.
  */
 
 import { choice, flag, list, optional, type RecordOf, varint } from "../../lib/codec.ts";
@@ -38,7 +38,9 @@ import { orderRules } from "./order-request.ts";
 import { restockAtParcelOrigin } from "./parcels.ts";
 import { orderStateReply, refundTooLarge, returnedReply, reversalRefusals, stateReply } from "./replies.ts";
 
-/** `available` counts the line's units that have not been returned yet. */
+/**
+ * Refuses a return of too many units. `available` is the number of the line's units that have not been returned yet.
+ */
 const returnTooLarge = refusal(
   "return-too-large",
   23,
@@ -46,7 +48,10 @@ const returnTooLarge = refusal(
   ({ requested, line, available }) => `${requested} of line ${line}, ${available} left`,
 );
 
-/** The line has both shipped and unshipped units, and the request does not say which it means. */
+/**
+ * Refuses a return from a line that has both shipped and unshipped units, if the request does not say which kind is
+ * returned.
+ */
 const returnAmbiguous = refusal("return-ambiguous", 191, {
   line: lineIndex,
   fulfilled: varint(),
@@ -67,7 +72,7 @@ export const returnBody = {
   restock: flag(1),
   /** The location that receives the units. By default they go back to where they came from. */
   location: optional(2, locationName),
-  /** The amount to refund. The default is the units' share of the payment. */
+  /** The amount to refund. The default is the returned units' share of what the buyer paid. */
   refundMinor: optional(4, varint()),
   /** For each of `lines`, whether shipped or unshipped units are returned. The default is `any`. */
   states: optional(
@@ -139,8 +144,8 @@ function plannedLine(
 }
 
 /**
- * Whether the return covers all shipped or all committed units of its lines. Such a return is exempt from the limit on
- * returns, because a cancellation cannot replace it.
+ * Whether the return takes back all shipped or all committed units of its lines. Such a return is allowed even if the
+ * order has reached `returnedPartsPerOrder`, because a cancellation cannot replace it.
  */
 function returnsAllRemainingUnits(state: OrderState, lines: readonly PlannedLine[]): boolean {
   const units = orderUnits(state);
@@ -151,7 +156,7 @@ function returnsAllRemainingUnits(state: OrderState, lines: readonly PlannedLine
   );
 }
 
-/** Checks a return from an order that is not cancelled. It changes nothing. */
+/** Validates a return and computes its effects, without changing anything. The order must not be cancelled. */
 export function planReturn(
   market: Market,
   state: OrderState,
@@ -174,7 +179,10 @@ export function planReturn(
   return { state, lines, restock, target, refundMinor };
 }
 
-/** Returns the order's new state. `exchangedFor`: the order towards which the refund is credited. */
+/**
+ * Applies a validated return, and returns the order's new state. In an exchange, `exchangedFor` is the new order, to
+ * which the refund is credited.
+ */
 export function applyReturn(
   transaction: Transaction,
   plan: ReturnPlan,
@@ -212,7 +220,10 @@ export function applyReturn(
   return withLaterChanges(state, { returns: [row] });
 }
 
-/** Moves the returned units. Returns the fields that the return's row stores besides their quantity. */
+/**
+ * Moves the returned units of one line into stock, or writes them off. Returns the movements and the location to store
+ * in the return's row.
+ */
 function moveReturnedUnits(
   transaction: Transaction,
   line: OrderLine,
@@ -250,7 +261,10 @@ const returnUnits = command({
   body: {
     order: varint<OrderNumber>(),
     ...returnBody,
-    /** Only a restore sets this, when it carries an exchange over without the new order. */
+    /**
+     * The replacement order of an exchange. Only a restore sets this, when it keeps the return of an exchange but drops
+     * the new order.
+     */
     exchangedFor: optional(16, varint<OrderNumber>()),
   },
   problem: returnProblem,

@@ -1,4 +1,4 @@
-/** A restored market begins with this command, so that a dropped order's number never names another order. */
+/** Skips the order numbers that a point-in-time restore has dropped, so that they are never given to other orders. */
 import { varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { command, nothing } from "../../market/core/command.ts";

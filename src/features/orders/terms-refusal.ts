@@ -1,4 +1,7 @@
-/** Checks a request against the terms of each item, its product and its components: retirement, sale dates and limits. */
+/**
+ * Checks a request against the terms of sale (retirement, sale dates and purchase limits) of each item, its product and
+ * its components.
+ */
 
 import type { ItemId, Position } from "../../lib/units.ts";
 import type { Side } from "../../market/definition/definition.ts";
@@ -10,20 +13,26 @@ import { type LimitSubject, limitedUnitsPerUnit, limitSubjectsOf } from "../cust
 import { isPurchaseTableFull, unitsBought } from "../customers/purchases.ts";
 import type { termsRefusals } from "./replies.ts";
 
-/** The lines of a hold that a request changes, or of an order from which it exchanges units. */
+/**
+ * The units that the customer already has: in the hold that a request changes, or in the order from which it exchanges
+ * units.
+ */
 export interface Basket {
   readonly kept: readonly OrderLine[];
   readonly dropped: readonly OrderLine[];
-  /** Set only in an exchange: the lines that cease to count for the customer, instead of `dropped`. */
+  /**
+   * Set only in an exchange: the returned lines. They are subtracted from the customer's purchase counts, instead of
+   * `dropped`.
+   */
   readonly returned?: readonly OrderLine[];
-  /** The position at which the basket's units were counted towards the customer's limits. */
+  /** The position at which these units were added to the customer's purchase counts. */
   readonly since: Position;
 }
 
 export interface TermsRequest {
   readonly side: Side;
   readonly customer: string | undefined;
-  /** The requested lines, with the units that they use. */
+  /** The requested lines, including the components of bundles. */
   readonly lines: readonly OrderLine[];
   readonly basket: Basket | undefined;
 }
@@ -50,11 +59,14 @@ export function termsRefusal(market: Market, request: TermsRequest, line: number
   return undefined;
 }
 
-/** Variants of one product can replace each other. So can items without a product whose sale ends at the same time. */
+/**
+ * Returns a key that is equal for items that can replace each other in an exchange: variants of one product, or items
+ * without a product whose sale ends at the same time.
+ */
 const exchangeGroupOf = ({ links, terms }: Item): string | number | undefined =>
   links?.product?.name ?? terms?.availableUntil;
 
-/** Whether the request is an exchange that returns as many units of the item's group as it takes. */
+/** Whether the request is an exchange that returns at least as many units of the item's exchange group as it takes. */
 function isEvenExchange(market: Market, { lines, basket }: TermsRequest, item: Item): boolean {
   if (basket?.returned === undefined || !market.rules.allowsLateExchanges) return false;
   const isAlike = (id: ItemId): boolean => exchangeGroupOf(itemWithId(market, id)) === exchangeGroupOf(item);
@@ -99,7 +111,10 @@ function limitRefusal(
     : undefined;
 }
 
-/** The limit of a hidden item is restated in units of the bundle, so that buyers do not learn of the item. */
+/**
+ * Builds the fields of a refusal for an exceeded purchase limit. A hidden component's limit is restated in units of the
+ * bundle, so that buyers do not learn of the component.
+ */
 function limitRefusalFields(
   market: Market,
   subject: LimitSubject,

@@ -1,4 +1,7 @@
-/** Units that a release or a cancellation frees can leave the stock in the same command, before anybody is offered them. */
+/**
+ * Write-offs: releasing a hold or cancelling an order can remove the freed units from stock in the same command, before
+ * a waiting list is offered them.
+ */
 import { constant, optional, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
 import { itemWithId } from "../../market/state/market.ts";
@@ -9,7 +12,7 @@ import { lineMovements, type OrderLine, orderLines, partsOf } from "../../market
 
 export const writeOffField = (bit: number) => ({ writeOff: optional(bit, constant(true)) });
 
-/** The order sold units to the market, so its cancellation frees none. */
+/** Refuses to write off a sell order, because cancelling one frees no units. */
 export const nothingToWriteOff = refusal("nothing-to-write-off", 150, {});
 
 export const unitsWrittenOff = change({
@@ -23,7 +26,10 @@ export const unitsWrittenOff = change({
   keepsActor: true,
 });
 
-/** Removes units that the current command has freed. `number` is the order's number, or the hold's position. */
+/**
+ * Removes from stock the units that the current command has just freed. `number` is the order's number, or the hold's
+ * position.
+ */
 export function writeOff(transaction: Transaction, number: number, freed: readonly OrderLine[]): void {
   const lines = freed.filter(({ quantity }) => quantity > 0);
   for (const { id, quantity, location, isUnstocked } of partsOf(lines)) {

@@ -7,7 +7,10 @@ import { releaseHold } from "../holds/rules.ts";
 import { holdsTable } from "../holds/tables.ts";
 import { listLimits, listRules } from "./tables.ts";
 
-/** Releases the offers after the erasure, so that the new changes name nobody. Offers beyond the limit expire as usual. */
+/**
+ * When a customer is erased, releases their waiting-list offers. It does so after the erasure, so that the recorded
+ * changes do not name the customer. Offers beyond `removalsPerCommand` are left to expire.
+ */
 export const endErasedOffers: Policy<AnyCommand & { readonly customer: string }> = {
   refusals: [],
   changes: [holdEnded],

@@ -1,6 +1,6 @@
 /**
- * Lets a customer exchange units for those of their own offer. The offer is confirmed in the same command. If it were released
- * first, its units would go to the next customer on the list.
+ * Lets a customer exchange units of an order for the units of their waiting-list offer. The same command confirms the
+ * offer. If the offer were released first, its units would go to the next customer on the list.
  */
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
@@ -48,7 +48,7 @@ export const exchangeForOffer: Policy<
     const { reference = "" } = request;
     const cause = refusalCause(offer, reference);
     if (cause !== undefined) return { reason: "refund-due", cause };
-    // The exchange counts as the offer's payment, so any other payment for it is due for a refund.
+    // The exchange counts as the offer's payment, so any other payment for the offer must be refunded.
     const paid = { ...offer, marks: { ...offer.marks, payment: paymentDigest(offer, reference) } };
     return decide({
       ...request,

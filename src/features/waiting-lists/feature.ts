@@ -1,4 +1,7 @@
-/** A customer asks for a sold-out item, and gets an offer when units come back. offers.ts makes them. */
+/**
+ * Waiting lists: a customer signs up for a sold-out item, and gets an offer (a hold) when units become free. offers.ts
+ * makes the offers.
+ */
 
 import { list } from "../../lib/codec.ts";
 import { command, noItems, nothing, outsideBody } from "../../market/core/command.ts";
@@ -39,7 +42,7 @@ import { type EntryRow, entriesTable, entryFields, listLimits, listRules } from 
 
 const common = { since: salesSince, loads: nothing } as const;
 
-/** Returns the refusal that the item's terms would give this customer even if it were in stock. */
+/** Returns the refusal that the item's terms of sale would give this customer even if the item were in stock. */
 function termsProblem(market: Market, item: Item, quantity: number, customer: string) {
   const { id, name, priceMinor, links } = item;
   const uses = links?.uses?.map((use) => lineUseOf(market, use));
@@ -48,8 +51,8 @@ function termsProblem(market: Market, item: Item, quantity: number, customer: st
 }
 
 /**
- * Detects a customer who holds the very units that they want to wait for. They could keep the units for ever, because
- * each expiry would bring them a new offer.
+ * Whether the customer already holds units of the stock that they want to wait for. Such a customer could keep the
+ * units for ever, because each expiry of their hold would bring them a new offer.
  */
 function holdsWhatIsMissing(market: Market, item: Item, quantity: number, customer: string): boolean {
   const missing = stocksTaken(item).filter(
@@ -152,7 +155,10 @@ const leave = command({
   describe: ({ hold }) => `stop waiting for ${describeHold(hold)}`,
 });
 
-/** Makes the offers that were deferred when units were freed, because of the limit per command, a sale date or a queue. */
+/**
+ * Makes the offers that could not be made when the units were freed, because of the limit on offers per command, a sale
+ * date, or a sale's queue.
+ */
 const offer = command({
   ...common,
   kind: "make-offers",

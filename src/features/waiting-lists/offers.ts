@@ -1,6 +1,6 @@
 /**
- * Free units go to the waiting customers as holds, oldest entry first. Nothing records which offers are still to be
- * made: units are withheld for as long as they could fill some entry.
+ * Offers free units to waiting customers as holds, oldest waiting-list entry first. Pending offers are not stored.
+ * Instead, free units are withheld from other buyers for as long as they could fill some entry.
  */
 
 import { firstIndexWhere } from "../../lib/binary-search.ts";
@@ -40,7 +40,9 @@ import {
 
 type Group = readonly EntryRow[];
 
-/** The items that somebody waits for and that take from any of these stocks, in no particular order. */
+/**
+ * Returns the items with a waiting list that are among `stocks` or have a component among them, in no particular order.
+ */
 export function awaitedItems(market: Market, stocks: ReadonlySet<ItemId>): readonly Item[] {
   const { byItem } = indexOf(market, entriesTable);
   if (byItem.size === 0) return [];
@@ -51,7 +53,10 @@ export function awaitedItems(market: Market, stocks: ReadonlySet<ItemId>): reado
   return Array.from(found, (id) => itemWithId(market, id));
 }
 
-/** Returns the item's entries grouped by quantity, for the quantities that its stock could fill. */
+/**
+ * Returns the item's waiting-list entries grouped by requested quantity, omitting quantities that exceed the available
+ * stock.
+ */
 function groupsOf(market: Market, item: Item): readonly Group[] {
   const available = isOnSale(market.items, item, market.time) ? availableUnits(market.items, item) : 0;
   const groups = available === 0 ? [] : (indexOf(market, entriesTable).byItem.get(item.id) ?? []);
@@ -59,8 +64,8 @@ function groupsOf(market: Market, item: Item): readonly Group[] {
 }
 
 /**
- * Returns the lines that the entry would be offered now. Otherwise says who is blocked: only this `customer`, or
- * `anybody` who wants this quantity.
+ * Returns the lines that a waiting-list entry would be offered now. If no offer is possible, returns who is blocked:
+ * only this `customer`, or `anybody` who wants this quantity.
  */
 function linesFor(market: Market, row: EntryRow): readonly OrderLine[] | "customer" | "anybody" {
   const { item: id, quantity, customer = "" } = row;
@@ -80,14 +85,14 @@ function linesFor(market: Market, row: EntryRow): readonly OrderLine[] | "custom
 }
 
 /**
- * Yields the entries that can be filled, oldest first. Each is checked lazily, so the caller may make offers while
- * iterating.
+ * Yields the waiting-list entries that can be filled, oldest first. Each is checked lazily, so the caller may make
+ * offers while iterating.
  */
 function* fitting(
   market: Market,
   groups: readonly Group[],
 ): Generator<readonly [EntryRow, readonly OrderLine[]], undefined> {
-  // The next entry of each group, the oldest last.
+  // The next entry of each group, sorted so that `pop` returns the oldest.
   const heads = groups
     .map((group) => ({ row: group[0] as EntryRow, group }))
     .sort((a, b) => byRank(b.row, a.row));
@@ -105,7 +110,10 @@ function* fitting(
 
 const hasFitting = (market: Market, group: Group): boolean => fitting(market, [group]).next().done !== true;
 
-/** A half-applied import may have added units whose new price or terms are still to come. */
+/**
+ * Whether no offers may be made now: an operator has paused them, or an import is being applied. A half-applied import
+ * may have added units before setting their new price or limits.
+ */
 const areOffersSuspended = (market: Market): boolean =>
   areOffersPaused(market) ||
   (listRules.of(market).offersWaitForImports && indexOf(market, partsTable).isAccepted);
@@ -133,8 +141,8 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
     for (const line of lines) moveLine(transaction, line, "free", "held");
     countLines(transaction, lines, row.customer, 1, market.position);
     const hold: Mutable<HoldRow> = {
-      // Holds are keyed by position and one command makes many offers, so an offer uses its entry's position. The
-      // revision records when its units were counted.
+      // Holds are keyed by position, and one command can make many offers. So an offer takes the position of its
+      // waiting-list entry, and `revision` records when its units were added to the purchase counts.
       ...{ hold: row.hold, position: row.position, revision: { version: 1, position: market.position } },
       ...{ shape: "single", lines, totalMinor: totalOf(lines), marks: { isOffer: true } },
       ...{ at, tick: market.ticks, expires: ticks(market.ticks + row.ticks + partialTick) },
@@ -153,8 +161,9 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
 }
 
 /**
- * Refuses lines that need units which are due to a waiting customer. If one entry can be filled, all entries for the
- * same item and quantity are assumed to be fillable. Only items for which `isServed` is true withhold units.
+ * Refuses a request that needs units which are withheld for waiting customers. If one entry can be filled, all entries
+ * for the same item and quantity are assumed to be fillable. Only the waiting lists of items for which `isServed` is
+ * true withhold units.
  */
 export function withheldRefusal(
   market: Market,
@@ -209,7 +218,10 @@ export function withheldRefusal(
   return undefined;
 }
 
-/** Returns an upper bound on the sale's free units that waiting lists would get if the sale's queue had no priority. */
+/**
+ * Returns an upper bound on how many of a sale's free units would go to waiting lists, if the sale's queue did not come
+ * first.
+ */
 export function unitsAwaited(market: Market, sale: Goods): number {
   const { byItem } = indexOf(market, entriesTable);
   if (byItem.size === 0) return 0;

@@ -1,4 +1,7 @@
-/** An operator can pause all offers. Free units stay withheld for the entries that they could fill. */
+/**
+ * An operator can pause all waiting-list offers. Meanwhile, free units that could fill an entry are still withheld from
+ * other buyers.
+ */
 import { flag, integer, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
 import { command, noItems, nothing } from "../../market/core/command.ts";
@@ -43,7 +46,7 @@ const offersReply = reply({
   describe: ({ isPaused }) => (isPaused ? "paused" : "resumed"),
 });
 
-/** After a pause, the leader proposes the offers that are due with its next tick. */
+/** Pauses or resumes all offers. After a resume, the leader proposes the overdue offers with its next tick. */
 export const setOffers = command({
   kind: "set-offers",
   code: 152,

@@ -17,7 +17,10 @@ import { drop } from "./removal.ts";
 import { holdOffered, listLeft } from "./replies.ts";
 import { entriesTable } from "./tables.ts";
 
-/** Withholds the units for which an entry waits, unless a sale's queue has priority. */
+/**
+ * Policies that keep other buyers from taking units that a waiting-list entry could get, unless a sale's queue has
+ * priority.
+ */
 export const {
   making: waitingListPriority,
   changing: waitingListPriorityOnChange,
@@ -29,10 +32,16 @@ export const {
     withheldRefusal(market, lines, (item) => !isQueuedFor(market, item), exchange?.restocked) ?? decide(),
 });
 
-/** A late payment has no place in a sale's queue, so every waiting list comes before it. */
+/**
+ * Refuses a late payment the units that a waiting list could get. A late payment has no place in a sale's queue, so
+ * this applies even during a sale.
+ */
 export const waitingListsFirst: RetakeCheck = (market, lines) => withheldRefusal(market, lines, () => true);
 
-/** Removes the entry of a refunded offer. Otherwise a restored market would make that offer again, under the same id. */
+/**
+ * When a restore keeps the refund of an offer, removes the offer's waiting-list entry. Otherwise the restored market
+ * would make that offer again, under the same id.
+ */
 export const dropRefundedEntry: Policy<ValueOf<typeof keepRefund>> = {
   refusals: [],
   changes: [listLeft],
@@ -55,7 +64,7 @@ export const offerDeadline: Policy<AnyCommand & RecordOf<typeof extensionBody>> 
   },
 };
 
-/** Adds the effects of possible offers to the write set: each takes from all stocks of its item, and starts an expiry timer. */
+/** Adds to the write set what offers may change: every stock of an offered item, and a new expiry timer. */
 function affectsOffers(writeSet: WriteSet): void {
   const { market, forecast, items } = writeSet;
   forecast.shortestTimer = Math.min(

@@ -1,4 +1,4 @@
-/** Finds entries of the waiting lists, and their places. */
+/** Looks up waiting-list entries, and computes their places in line. */
 
 import { optional, type RecordOf, record, varint } from "../../lib/codec.ts";
 import { formatHash, type Hash128 } from "../../lib/hash128.ts";
@@ -19,12 +19,15 @@ export const findEntry = (market: Market, id: Hash128): EntryRow | undefined =>
 export const entriesOf = (market: Market, customer: string): readonly EntryRow[] =>
   indexOf(market, entriesTable).byCustomer.get(customerKey(customer)) ?? [];
 
-/** The awaited items that are on sale, keyed by the stocks that they compete for. It saves searches within one query. */
+/**
+ * A cache for one query: the items on sale that have waiting lists, keyed by the ids of the stocks that they compete
+ * for.
+ */
 type CompetingItemsCache = Map<string, readonly Item[]>;
 
 /**
- * Returns the other items that compete for a stock that is too low for the entry. If no stock is too low, all of the
- * entry's stocks count.
+ * Returns the other items whose waiting lists compete for a stock that is too low to fill this entry. If no stock is
+ * too low, all stocks of the entry's item are considered.
  */
 function competingItemsOf(
   market: Market,
@@ -51,7 +54,7 @@ export function placeOf(market: Market, entry: EntryRow, cache: CompetingItemsCa
   return place;
 }
 
-/** An entry with its place, or its offer. */
+/** A query result: a waiting entry with its place in line, or the offer that the entry has become. */
 export const entryView = record("an entry or its offer", {
   waiting: optional(1, record("an entry", { entry: entryRow, place: varint() })),
   offer: optional(2, holdRow),

@@ -1,4 +1,7 @@
-/** Removes entries that have lost their purpose: after a purchase, at the limits, and at an operator's request. */
+/**
+ * Removes waiting-list entries: after a purchase or an erasure, when the lists are nearly full, and at an operator's
+ * request.
+ */
 import { varint } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import { type AnyCommand, command, noItems, nothing } from "../../market/core/command.ts";
@@ -19,7 +22,10 @@ export function drop(transaction: Transaction, row: EntryRow): void {
   recordChange(transaction, listLeft, { entry: row });
 }
 
-/** Whether the item is retired or past its `availableUntil`. Both can be undone, so its entries stay until their room is needed. */
+/**
+ * Whether an item's waiting-list entries may be evicted, because it is retired or past its `availableUntil`. Both can
+ * be undone, so the entries stay until their room is needed.
+ */
 export function isEvictable(market: Market, id: ItemId): boolean {
   const { retired, availableUntil = Number.POSITIVE_INFINITY } = effectiveTerms(
     market.items,
@@ -28,7 +34,10 @@ export function isEvictable(market: Market, id: ItemId): boolean {
   return listRules.of(market).evictsEntries && (retired === true || market.time >= availableUntil);
 }
 
-/** Drops the entries of erased customers, and evicts the oldest evictable entries if the market is nearly full. */
+/**
+ * Removes the entries of erased customers. If the waiting lists are nearly full, it also evicts the oldest entries for
+ * items that are no longer sold.
+ */
 export function dropObsoleteEntries(transaction: Transaction): void {
   const { market } = transaction;
   const { erased, byItem } = indexOf(market, entriesTable);
@@ -46,7 +55,7 @@ export function dropObsoleteEntries(transaction: Transaction): void {
   );
 }
 
-/** Subtracts the units of a new order from its customer's entries for the same items. */
+/** Subtracts the units of a new order from its customer's waiting-list entries for the same items. */
 export const endBoughtEntries = {
   refusals: [],
   changes: [listLeft, listChanged],

@@ -7,7 +7,7 @@ import { itemRefusalFields } from "../../market/stock/stock-refusals.ts";
 import { holdChange } from "../holds/replies.ts";
 import { type EntryRow, entryRow } from "./tables.ts";
 
-/** Renders the entry as the API's JSON. `place` counts from 1. */
+/** Formats a waiting-list entry as JSON for an HTTP response. `place` is its place in line, counted from 1. */
 export function renderEntry(entry: EntryRow, status: "waiting" | "left", place?: number): string {
   const { hold, name, quantity, customer, reference, at } = entry;
   const createdAt = new Date(at).toISOString();
@@ -23,7 +23,7 @@ export function renderEntry(entry: EntryRow, status: "waiting" | "left", place?:
   });
 }
 
-/** A reply without `place` means that the entry has left the list. */
+/** The reply to joining or leaving a waiting list. `place` is absent if the entry has left the list. */
 export const entryReply = reply({
   kind: "waiting-list-entry",
   code: 110,

@@ -1,4 +1,7 @@
-/** The customers who wait for sold-out items. An entry is removed when it becomes an offer. */
+/**
+ * The table of waiting-list entries, each for one customer and one sold-out item. An entry is removed when it becomes
+ * an offer.
+ */
 
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { type Described, flag, integer, optional, record, varint } from "../../lib/codec.ts";
@@ -27,11 +30,11 @@ export const listLimits = {
 
 export const listRules = ruleSet(
   {
-    /** Whether an order ends its customer's entries for the same items. */
+    /** Whether buying an item removes or reduces the customer's waiting-list entry for it. */
     ordersEndEntries: false,
-    /** Whether entries for items that are no longer sold make room for others. */
+    /** Whether waiting-list entries for items that are no longer sold may be evicted to make room for new entries. */
     evictsEntries: false,
-    /** Ticks evict entries while there are more than this many. */
+    /** Above this number of entries, each tick evicts entries for items that are no longer sold. */
     entriesBeforeEviction: listLimits.entries - listLimits.removalsPerCommand,
     offersWaitForImports: false,
     offersStoreEntries: false,
@@ -67,13 +70,16 @@ export const entryFields = {
   reference: orderFields.reference,
   /** The customer is absent only after an erasure. */
   customer: orderFields.customer,
-  /** If the entry replaces a withdrawn offer, this is the position of the customer's first entry. */
+  /**
+   * If the entry replaces a withdrawn offer, the position of the customer's original entry, so that they keep their
+   * place in line.
+   */
   rank: optional(2, commandPosition),
 };
 export const entryRow = record("an entry of a waiting list", entryFields);
 export type EntryRow = Described<typeof entryRow>;
 
-/** Entries are served in ascending order of their ranks, which are unique. */
+/** Returns the number that orders an entry in its waiting list. Ranks are unique, and the lowest is served first. */
 export const rankOf = ({ rank, position }: EntryRow): Position => rank ?? position;
 
 export const byRank = (a: EntryRow, b: EntryRow): number => rankOf(a) - rankOf(b);
@@ -82,7 +88,10 @@ export const byRank = (a: EntryRow, b: EntryRow): number => rankOf(a) - rankOf(b
 export const countThrough = (entries: readonly EntryRow[], rank: number): number =>
   firstIndexWhere(0, entries.length, (i) => rankOf(entries[i] as EntryRow) > rank);
 
-/** Adds an entry to the group with this key, or removes it. Groups ascend by rank, and none is empty. */
+/**
+ * Adds an entry to the group with this key, or removes it. Each group stays sorted by rank, and empty groups are
+ * deleted.
+ */
 function regroup<Key>(groups: Map<Key, EntryRow[]>, key: Key, row: EntryRow, isAdded: boolean): void {
   const group = groups.get(key) ?? [];
   const through = countThrough(group, rankOf(row));
@@ -93,16 +102,16 @@ function regroup<Key>(groups: Map<Key, EntryRow[]>, key: Key, row: EntryRow, isA
 }
 
 class EntryIndex implements TableIndex<EntryRow> {
-  /** The entries, keyed by their id as text. */
+  /** The entries, keyed by their formatted ids. */
   readonly byId = new Map<string, EntryRow>();
   /**
-   * The entries, grouped by item and then by quantity. A stock that is too low for one entry is too low for its whole
-   * group.
+   * The entries, grouped by item and then by requested quantity. If the stock is too low for one entry, its whole group
+   * can be skipped.
    */
   readonly byItem = new Map<ItemId, Map<number, EntryRow[]>>();
-  /** The entries, grouped by the customer's key. */
+  /** The entries, grouped by normalised customer name. */
   readonly byCustomer = new Map<string, EntryRow[]>();
-  /** Entries without a customer, by position. They are in none of the other maps. */
+  /** The entries whose customer was erased, keyed by position. They are in none of the other maps. */
   readonly erased = new Map<number, EntryRow>();
   /** A lower bound on the duration of any entry's offer. It is reset only when all lists are empty. */
   shortestTicks = Number.POSITIVE_INFINITY;

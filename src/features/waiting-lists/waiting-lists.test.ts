@@ -34,7 +34,7 @@ for (const [rules, price] of [
   [salesSince, 5],
   [integritySince, 70],
 ])
-  test(`under rules ${rules}, an import that adds units before it raises their price makes an offer at ${price}`, () => {
+  test(`under rules version ${rules}, an import that adds units and then raises the price from 5 to 70 leads to a waiting-list offer at ${price}`, () => {
     const { shop, id, join } = soldOut(rules);
     shop.run([
       {
@@ -59,7 +59,7 @@ for (const [rules, price] of [
     );
   });
 
-test("waiting-list entries for discontinued items stay until the customer's or the market's limit needs room", () => {
+test("waiting-list entries for items that are no longer sold are evicted only when room is needed for new entries", () => {
   const { shop, id, join, entries } = soldOut();
   const firstItems = () =>
     entries()
@@ -85,7 +85,7 @@ test("waiting-list entries for discontinued items stay until the customer's or t
   assert.deepEqual(firstItems(), [1, 4, 5]);
 });
 
-test("writing off an offer made under rules 8 gives the customer their waiting-list place back", () => {
+test("writing off an offer that was made under rules version 8 gives the customer their waiting-list place back", () => {
   const { shop, id, join, entries } = soldOut(salesSince);
   join(1, "ann");
   const { position, hold } = entries()[0] ?? assert.fail();
@@ -97,7 +97,7 @@ test("writing off an offer made under rules 8 gives the customer their waiting-l
   assert.partialDeepStrictEqual(entries(), [{ customer: "ann", rank: position, quantity: 1, ticks: 9 }]);
 });
 
-test("an erased customer does not return to a list, in either order of erasure and write-off", () => {
+test("an erased customer whose offer is written off does not return to the waiting list, whichever happens first", () => {
   for (const isErasedFirst of [true, false]) {
     const { shop, id, join, entries } = soldOut();
     join(1, "ann");
@@ -110,7 +110,7 @@ test("an erased customer does not return to a list, in either order of erasure a
   }
 });
 
-test("an erased customer's offer goes to the next entry at once", () => {
+test("when a customer is erased, their offer is released and goes to the next waiting customer at once", () => {
   const { shop, id, join } = soldOut();
   shop.runOne({ kind: "adopt-rules", version: correctionsSince });
   for (const customer of ["ann", "bob"]) join(1, customer);
@@ -122,7 +122,7 @@ test("an erased customer's offer goes to the next entry at once", () => {
   assert.doesNotMatch(JSON.stringify(shop.journal.at(-1)), /"ann"/);
 });
 
-test("an erasure's follow-up request erases rows that a write-off added after the first search", () => {
+test("repeating an erasure removes the customer from journal rows that a write-off added after the first search", () => {
   const { shop, id, join, entries } = soldOut();
   const search = () =>
     shop.journal.filter((row) => JSON.stringify(row).includes('"ann"')).map((row) => row.position);
@@ -137,7 +137,7 @@ test("an erasure's follow-up request erases rows that a write-off added after th
   assert.deepEqual([search(), rowsOf(shop.market, holdsTable).all((row) => "customer" in row)], [[], []]);
 });
 
-test("status and doctor get a notice for as long as offers are paused", () => {
+test("a notice for `status` and `doctor` is reported while waiting-list offers are paused", () => {
   const { shop, id } = soldOut();
   const notesAfter = (isPaused: boolean) => {
     shop.runOne({ kind: "set-offers", id: id(), isPaused });

@@ -1,6 +1,6 @@
 /**
- * A customer whose offer the shop withdraws gets their place back. The entry has a new id, because the old one names the
- * released hold, for which a payment may still arrive.
+ * Puts a customer back at their old place on the waiting list when the shop withdraws their offer. The new entry gets a
+ * new id, because the old id names the released hold, for which a payment may still arrive.
  */
 import { present } from "../../lib/assert.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
@@ -17,7 +17,7 @@ import { entriesOf } from "./queries.ts";
 import { listJoined } from "./replies.ts";
 import { type EntryRow, entriesTable, listLimits } from "./tables.ts";
 
-/** An offer that was made under rules 8 does not store its entry. */
+/** Reconstructs the waiting-list entry of an offer that was made under rules version 8, which did not store it. */
 function inferredEntry({ position, at, lines, expires, tick }: HoldRow) {
   const { id, quantity } = present(lines[0], "an offer's line");
   const ticks = Math.min(expires - tick - partialTick, holdRequestLimits.ticksMax);
@@ -38,14 +38,17 @@ function requeue(transaction: Transaction, offer: HoldRow): void {
   if (customer === undefined || entriesOf(market, customer).some(({ item }) => item === former.item)) return;
   const { name } = itemWithId(market, former.item);
   const entry: Mutable<EntryRow> = { ...former, hold, name, position: market.position };
-  // The hash includes the old id, so the new one is equally secret.
+  // The new id is a hash that includes the old id, so it is equally hard to guess.
   entry.hold = entriesTable.hash(entry);
   setOrderTexts(entry, offer);
   putRow(transaction, entriesTable, entry);
   recordChange(transaction, listJoined, { entry });
 }
 
-/** A write-off withdraws an offer, and so does an operator's bulk release during a pause. Any other release declines it. */
+/**
+ * Puts the customer back on the waiting list if the shop withdraws their offer: by a write-off, or by a bulk release
+ * while offers are paused. Any other release counts as declining the offer.
+ */
 export const requeueWithdrawnOffer: Policy<AnyCommand & ReleaseOptions> = {
   refusals: [],
   changes: [listJoined],

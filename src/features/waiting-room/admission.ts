@@ -4,14 +4,14 @@
  */
 import { type Admission, arrivalMax, lotBits } from "../orders/admission.ts";
 
-/** This many high bits of the lottery number count for the rank. Buyers of equal rank are admitted together. */
+/** How many high bits of the lottery number go into a buyer's rank. Buyers of equal rank are admitted together. */
 export const rankedBits = 28;
 export const lotDigits = lotBits / 4;
 
 export const rankOf = ({ arrival, lot }: Pick<Admission, "arrival" | "lot">): number =>
   arrival * 2 ** rankedBits + Math.floor(lot / 2 ** (lotBits - rankedBits));
 
-/** A front-end's estimate of the market's time may lag by this much. */
+/** How far a front-end's estimate of the market's time may lag behind. */
 export const clockLagMs = 2_000;
 
 /** Returns the arrival second: 0 before the sale opens, 1 in its first second, and so on. Times are in Unix milliseconds. */

@@ -1,8 +1,8 @@
 /**
- * Barriers let the buyers of a long queue poll less often. A barrier is a promise on the log that nobody from some rank
- * on is admitted before some tick. A front-end gives a long pause only if it ends before a barrier ahead of the buyer
- * expires (api/routes/waiting-room/pauses.ts). The buyer is therefore back, and counted again, before their turn can
- * come, whichever processes die meanwhile.
+ * Barriers let the buyers of a long queue poll less often. A barrier is a promise, stored in the log, that no buyer
+ * from a given rank on is admitted before a given tick. A front-end tells a buyer to wait long between polls only if
+ * that wait ends before a barrier ahead of the buyer expires (api/routes/waiting-room/pauses.ts). So the buyer polls,
+ * and is counted, again before their turn can come, whichever processes die meanwhile.
  *
  * The leader places the barriers from estimates. A wrong estimate slows the sale or causes more polls, but never
  * changes the order of admission.
@@ -17,7 +17,7 @@ import { type Barrier, type SaleRow, saleLimits, thresholdOf } from "./tables.ts
 
 export const barrierRules = ruleSet(
   {
-    /** How long a barrier may last. */
+    /** The longest time for which a barrier may block admissions. */
     barrierTicksMax: 0,
     /** Barriers are planned and expire at multiples of this many ticks, which bounds their number. */
     barrierEveryTicks: 10,
@@ -25,22 +25,25 @@ export const barrierRules = ruleSet(
     farPollsPerTick: 250,
     /** The target poll rate before the sale opens. It is higher, because early barriers delay the first admissions. */
     earlyPollsPerTick: 1_000,
-    /** Barriers leave room to admit this many buyers for each unit at once. */
+    /** For each unit in stock, this many buyers stay ahead of all barriers, so that they can be admitted at once. */
     unbarredPerUnit: 2,
-    /** In addition, barriers let this many buyers pass per tick and front-end. */
+    /** In addition, this many buyers per front-end stay ahead of a barrier for each tick that it lasts. */
     unbarredPerTick: 100,
   },
   { [correctionsSince]: { barrierTicksMax: saleLimits.barrierTicks } },
 );
 
-/** The longest polling interval, in seconds, that needs no barrier. It uses up only a small part of an admission's time. */
+/**
+ * Returns the longest polling interval, in seconds, that is allowed without a barrier. A buyer who learns this late of
+ * their admission still has most of its time left.
+ */
 export const shortPauseMax = ({ admissionSeconds }: SaleRow): number => Math.min(30, admissionSeconds / 4);
 
-/** The lowest rank that cannot be admitted at this tick. It is infinite if no barrier stands. */
+/** Returns the lowest rank that a barrier blocks from admission at this tick, or infinity if no barrier is in force. */
 export const lowestBlockedRank = ({ barriers }: SaleRow, ticks: number): number =>
   barriers?.find(({ until }) => until > ticks)?.rank ?? Number.POSITIVE_INFINITY;
 
-/** The first tick at which the rank can be admitted. */
+/** Returns the first tick at which the sale's barriers allow a buyer of this rank to be admitted. */
 export const barredUntil = ({ barriers }: SaleRow, rank: number): number =>
   barriers?.findLast((barrier) => barrier.rank <= rank)?.until ?? 0;
 
@@ -56,7 +59,10 @@ export function withBarriers(
   return kept.length === 0 ? sale : { ...sale, barriers: kept };
 }
 
-/** The barriers that the leader adds at this tick. `threshold` is the admission threshold that it proposes with them. */
+/**
+ * Returns the barriers that the leader adds to a sale at this tick. `threshold` is the rank below which it proposes to
+ * admit buyers in the same command.
+ */
 export function planBarriers(
   market: Market,
   sale: SaleRow,
@@ -67,7 +73,8 @@ export function planBarriers(
   const every = rules.barrierEveryTicks;
   if (market.ticks % every !== 0) return [];
   const frontends = Math.max(1, sale.frontends.length);
-  // Before the opening, the polling interval must not reveal a buyer's lottery number, so one barrier applies to everybody.
+  // Before the sale opens, one barrier applies to everybody. Otherwise the polling interval would reveal a buyer's
+  // lottery number.
   const isEarly = market.time < sale.opensAt && thresholdOf(sale) === 0;
   const pollsPerTick = frontends * (isEarly ? rules.earlyPollsPerTick : rules.farPollsPerTick);
   const waiting = waitingAhead(census, threshold, Number.MAX_SAFE_INTEGER);

@@ -1,16 +1,19 @@
 /**
- * A census lists the buyers in a queue. Each front-end reports one, and the leader merges them. It lists ranks instead
- * of counting them, so a buyer who polls several front-ends counts once.
+ * A census lists the ranks of the buyers who are polling a sale's queue. Each front-end reports one, and the leader
+ * merges them. It lists ranks instead of counting buyers, so that a buyer who polls several front-ends counts once.
  */
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import { boolean, type Described, integer, list, record, varint } from "../../lib/codec.ts";
 import { rankedBits } from "./admission.ts";
 
-/** Maximum numbers of ranks that a census lists: below the admission threshold, from the threshold on, and in the sample. */
+/**
+ * Maximum numbers of ranks that a census lists: of admitted buyers, of waiting buyers, and in the sample of the whole
+ * queue.
+ */
 const listedMax = { admitted: 10_000, waiting: 4_000, sample: 1_000 } as const;
 
 export const census = record("a census", {
-  /** All ranks near the admission threshold, in ascending order. */
+  /** The ranks of the last admitted buyers and of the first waiting ones, in ascending order and without omissions. */
   near: list(varint(), 0, listedMax.admitted + listedMax.waiting, "a number of ranks"),
   /** Whether more buyers wait behind the ranks in `near`. */
   isCut: boolean,
@@ -37,7 +40,9 @@ function sampleOf(waiting: readonly number[], level: number): Pick<Census, "samp
     : { sample: ascending(sample).slice(0, listedMax.sample), level };
 }
 
-/** The few ranks of a long queue that a census needs: all up to `bound`, and all multiples of 2 to the power of `level`. */
+/**
+ * Selects the few ranks of a long queue that a census needs: all ranks up to `bound`, and all multiples of 2^`level`.
+ */
 export interface Selection {
   readonly bound: number;
   readonly level: number;
@@ -45,13 +50,19 @@ export interface Selection {
 
 export const everybody: Selection = { bound: Number.POSITIVE_INFINITY, level: 0 };
 
-/** Estimates which ranks the next census needs. An underestimate makes its list shorter, but leaves no gaps. */
+/**
+ * Estimates from the last census which ranks the next one needs. If the estimate is too low, the next census lists
+ * fewer ranks, but skips none.
+ */
 export function selectionAfter(last: Census, threshold: number): Selection {
   const bound = rankAt(last, threshold, 1.25 * listedMax.waiting);
   return bound === undefined ? everybody : { bound, level: Math.max(0, last.level - 1) };
 }
 
-/** `ranks` lists the selected buyers who are still polling, in any order. */
+/**
+ * Builds a census from `ranks`: the selected buyers who are still polling, in any order. Ranks below `threshold` are
+ * admitted.
+ */
 export function takeCensus(
   ranks: readonly number[],
   threshold: number,
@@ -95,7 +106,7 @@ export function mergeCensuses(parts: readonly Census[], from: number, threshold:
   };
 }
 
-/** The rank that has about `ahead` waiting buyers before it, if the queue is that long. */
+/** Returns the rank that has about `ahead` waiting buyers before it, or undefined if the queue is shorter. */
 export function rankAt(
   { near, isCut, sample, level }: Census,
   threshold: number,
@@ -107,7 +118,10 @@ export function rankAt(
   return sample[unlisted + Math.floor((index - near.length) / 2 ** level)];
 }
 
-/** How many buyers wait ahead of the rank: exactly near the threshold, and estimated behind that. */
+/**
+ * Returns how many buyers wait ahead of `rank`. The count is exact near the front of the queue, and estimated from the
+ * sample further back.
+ */
 export function waitingAhead(
   { near, isCut, sample, level }: Census,
   threshold: number,

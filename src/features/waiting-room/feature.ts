@@ -1,13 +1,13 @@
 /**
- * A sale puts a waiting room before some items. Waiting buyers are not on the log: front-ends sign their tickets
- * (api/routes/waiting-room/ticket.ts), the leader logs up to which rank they are admitted (pace.ts), and policies
- * compare the two (gate.ts).
+ * A sale puts a waiting room in front of some items. Waiting buyers are not stored in the log. Instead, front-ends sign
+ * their tickets (api/routes/waiting-room/ticket.ts), the leader logs the rank below which buyers are admitted
+ * (pace.ts), and policies compare a ticket's rank with that threshold (gate.ts).
  *
  * Each front-end remembers who has polled recently (api/routes/waiting-room/room.ts), and reports their ranks to the
  * leader (census.ts). A buyer who stops polling counts as gone, but keeps their place. The leader admits as many
- * present buyers as there are free units, less the admitted buyers who may still take some. With `unitsPerBuyer`, it
- * keeps that many units for each (promised-units.ts). Its threshold travels in the log entry of its tick, and so do the
- * barriers that allow long pauses (barriers.ts).
+ * present buyers as there are free units, minus the admitted buyers who may still take some. With `unitsPerBuyer`, it
+ * reserves that many units for each admitted buyer (promised-units.ts). The leader logs the threshold together with its
+ * tick, and also the barriers that let buyers poll less often (barriers.ts).
  */
 
 import { constant, list, optional, varint } from "../../lib/codec.ts";
@@ -69,7 +69,10 @@ function storeSale(transaction: Transaction, sale: SaleRow): ReturnType<typeof r
   return { kind, ...fields };
 }
 
-/** An opening time further in the past is replaced by the current time, because ranks can encode only about a year. */
+/**
+ * If a new sale's opening time is further in the past than this, the current time is used instead. Ranks can encode
+ * arrivals only up to about a year after the opening.
+ */
 const openingAgeMsMax = 24 * 3_600_000;
 
 /**
@@ -204,7 +207,10 @@ const changeCommand = command({
   describe: ({ name, state }) => `${actionNames[state]} sale ${name}`,
 });
 
-/** Buyers keep their places, because a ticket from before the opening depends only on the sale's nonce and the customer. */
+/**
+ * Changes the opening time of a sale that has not opened yet. Buyers keep their places, because a ticket from before
+ * the opening depends only on the sale's nonce and the customer.
+ */
 const reschedule = command({
   ...commandDefaults,
   kind: "reschedule-sale",
@@ -221,7 +227,7 @@ const reschedule = command({
     const sale = findSale(market, name);
     if (sale === undefined) return { reason: "sale-not-found", sale: name } as const;
     if (sale.state === "ended") return { reason: "sale-ended", sale: sale.name } as const;
-    // The clock may have stepped back since buyers were admitted.
+    // Check for admissions too, because the clock may have stepped back since the sale opened.
     if (market.time >= sale.opensAt || sale.waves.length > 0)
       return { reason: "sale-opened", sale: sale.name } as const;
     return storeSale(transaction, { ...sale, opensAt: Math.max(opensAt, market.time) });
@@ -251,7 +257,10 @@ const changePacing = command({
   describe: (request) => `pace sale ${request.name} by its ${request.pacing} stock`,
 });
 
-/** The leader computed the admission steps from an earlier state, so a step may be outdated when it is applied. */
+/**
+ * The command with which the leader admits more buyers to its sales. The leader computed each step from an earlier
+ * state, so `decide` checks it again.
+ */
 const admit = (unitsAwaited: UnitsAwaited) =>
   command({
     ...commandDefaults,
@@ -308,7 +317,10 @@ const admit = (unitsAwaited: UnitsAwaited) =>
         .join("; "),
   });
 
-/** `unitsAwaited` is a parameter because waiting lists, which supply it, build on this feature. */
+/**
+ * Creates the waiting-room feature. `unitsAwaited` is passed in, because it comes from the waiting lists, which import
+ * this feature.
+ */
 export const waitingRoom = (unitsAwaited: UnitsAwaited) =>
   ({
     name: "sales",

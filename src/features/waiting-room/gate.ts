@@ -1,4 +1,7 @@
-/** Who may take the units of a sale: an admitted customer, once, and the market's administrators. */
+/**
+ * Policies that decide who may take the units of a sale: an admitted customer, once per admission, and the market's
+ * administrators.
+ */
 import { choice, type ValueOf } from "../../lib/codec.ts";
 import { equalHash } from "../../lib/hash128.ts";
 import { type Item, indexOf, itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
@@ -45,12 +48,15 @@ export function salesCoveringItem(market: Market, item: Item): readonly SaleRow[
   return [item, ...used].flatMap((each) => saleOfItem(market, each) ?? []);
 }
 
-/** Whether the item's free units belong to the buyers in a sale's queue. */
+/** Whether the item's free units are reserved for a sale's queue, because that sale is paused or has waiting buyers. */
 export function isQueuedFor(market: Market, item: Item): boolean {
   return salesCoveringItem(market, item).some((sale) => isPaused(sale) || sale.hasQueue);
 }
 
-/** Returns the hold, marked with each sale from which it has just taken units. late-payments.ts reads these marks. */
+/**
+ * Returns the hold with the ids of the sales that cover the `taken` items added to `marks.sales`. late-payments.ts
+ * reads these ids.
+ */
 export function withSaleMarks(market: Market, hold: HoldRow, taken: readonly Item[]): HoldRow {
   const added = taken.flatMap((item) => salesCoveringItem(market, item)).map(({ id }) => id);
   if (added.length === 0 || !holdRules.of(market).retakesOnlyAsHeld) return hold;
@@ -58,7 +64,7 @@ export function withSaleMarks(market: Market, hold: HoldRow, taken: readonly Ite
   return { ...hold, marks: { ...hold.marks, sales: [...new Set([...kept, ...added])] } };
 }
 
-/** Stores the sale marks on the hold, if the command has created or changed one. */
+/** If the command has created or changed a hold, records in that hold which sales it took units from. */
 function markHold<Decision extends object>(
   transaction: Transaction,
   { lines }: Taking,
@@ -89,7 +95,7 @@ const netUnits = (market: Market, sale: SaleRow, { requested, exchange }: Taking
   unitsTaken(market, sale, takenLines(market, requested)) -
   unitsOfSale(market, sale, exchange?.returned ?? []);
 
-/** The sale's units that a changed hold has already. */
+/** Counts the units of this sale that the hold being changed already has. */
 const heldUnits = (market: Market, sale: SaleRow, { hold }: Taking): number =>
   unitsOfSale(
     market,
@@ -103,8 +109,8 @@ function isAdministrator({ market, actor }: Transaction): boolean {
 }
 
 /**
- * Returns the remaining ticks of the ticket's admission, the position at which its customer last used an admission, and
- * whether that use invalidates the ticket.
+ * Looks up a ticket's admission. Returns its remaining ticks (or `waiting` or `missed`), the position at which its
+ * customer last used an admission, and whether that use invalidates the ticket.
  */
 function admissionStateOf(market: Market, sale: SaleRow, admission: Admission) {
   if (isIssued(sale, admission)) {
@@ -121,8 +127,9 @@ function admissionStateOf(market: Market, sale: SaleRow, admission: Admission) {
 }
 
 /**
- * `kept` means that the request changes the hold for which the admission was used. Its units of the sale can grow only
- * while the admission lasts.
+ * Checks a request's ticket, and returns `admitted`, `kept` or the reason for refusing it. `kept` means that the
+ * request changes the hold for which the admission was already used. That hold can gain units of the sale only while
+ * the admission lasts.
  */
 function admissionVerdict(
   market: Market,
@@ -139,7 +146,10 @@ function admissionVerdict(
   return typeof standing === "number" ? "admitted" : standing;
 }
 
-/** A sale's units need an admission, which is spent if the command succeeds. An even exchange needs none. */
+/**
+ * Policies that require an admission for taking a sale's units, and mark it as used if the command succeeds. An
+ * exchange that takes no more units than it returns needs none.
+ */
 export const {
   making: saleAdmission,
   changing: saleAdmissionOnChange,
@@ -155,7 +165,8 @@ export const {
       const requested = netUnits(market, sale, taking);
       if (taking.exchange !== undefined && requested <= 0) continue;
       const grows = requested > heldUnits(market, sale, taking);
-      // If the sale reserves each item for admitted buyers, swapping items in a hold also takes reserved units.
+      // With the pacing `scarcest`, units of every item are reserved for admitted buyers, so swapping items counts as
+      // growing the hold.
       const why = admissionVerdict(market, sale, taking, grows || sale.pacing === "scarcest");
       if (why === "admitted") spent = sale;
       else if (why !== "kept") return { reason: "not-admitted", sale: sale.name, why };
@@ -175,7 +186,7 @@ export const {
       putRow(transaction, issuedTable, { ...issued, position });
       return result;
     }
-    // A ticket issued just after this admission was used must be valid.
+    // Allow for a front-end's lagging clock, so that a ticket issued just after this admission was used is valid.
     const validFrom = Math.max(admission.arrival + 1, arrivalAt(market.time - clockLagMs, spent.opensAt));
     const units = unitsTaken(market, spent, taking.lines);
     const use = { sale: spent.id, lot: admission.lot, rank: rankOf(admission), validFrom, units };

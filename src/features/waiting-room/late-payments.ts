@@ -1,4 +1,7 @@
-/** A late payment needs no ticket if the sale has admitted its hold. Any other hold must not skip the queue. */
+/**
+ * Keeps late payments from skipping a sale's queue. A late payment needs no ticket, but only if that sale had admitted
+ * its hold.
+ */
 import { type Market, rowsOf } from "../../market/state/market.ts";
 import type { RetakeCheck } from "../holds/payments.ts";
 import { holdRules } from "../holds/requests.ts";
@@ -7,8 +10,8 @@ import { salesCoveringItem } from "./gate.ts";
 import { isPaused, type SaleRow, usedAdmissionsTable } from "./tables.ts";
 
 /**
- * A hold made under rules 8 has no sale marks, but its customer's used admission points to it. A scan is cheap enough,
- * because a hold is retaken at most once.
+ * Whether the sale had admitted this hold. A hold from rules version 8 does not list its sales, so the used admissions
+ * are scanned for it. That is cheap enough, because a late payment retakes a hold at most once.
  */
 function hasAdmitted(market: Market, sale: SaleRow, hold: HoldRow): boolean {
   if (hold.marks?.sales?.includes(sale.id)) return true;

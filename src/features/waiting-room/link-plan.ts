@@ -1,6 +1,8 @@
 /**
- * Compares what protects items before and after a set of edits: their sale, their product's terms, and their quotas.
- * Only edits that make things worse are refused, because earlier rules may have left an item in two sales.
+ * Checks that edits of items' products and components do not remove what restricts an item: its sale, its product's
+ * limits, or its quotas (components that several items share). The state before the edits is compared with the state
+ * after. Only edits that make things worse are refused, because earlier rules versions may have left an item in two
+ * sales.
  */
 import { choice, type ValueOf } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
@@ -35,7 +37,7 @@ type Refusal = ValueOf<typeof itemProtected>;
 export type Renames = ReadonlyMap<string, string>;
 type Key = LinkEdit["item"];
 
-/** The market as it will be after `edits`. */
+/** A view of the market's products and components as they will be after `edits`. */
 interface Plan {
   readonly market: Market;
   readonly edits: ReadonlyMap<Key, LinkEdit>;
@@ -44,7 +46,7 @@ interface Plan {
   readonly formerNames: Map<string, string>;
 }
 
-/** A rename adds a change to the journal, so it counts as this many rows. */
+/** Renaming a product adds a change to the journal, so it counts as this many rows towards `renamedRowsMax`. */
 const rowsPerRename = 100;
 
 function newPlan(market: Market, all: readonly LinkEdit[]): Plan {
@@ -66,7 +68,7 @@ const refuse = (market: Market, key: Key, why: Refusal["why"], by: string): Refu
   by,
 });
 
-/** The case-folded name of the item's product. */
+/** Returns the case-folded name of the item's product after the plan's edits. */
 function productOf({ market, edits }: Plan, key: Key): string | undefined {
   const { product = linksOf(market, key)?.product } = edits.get(key) ?? {};
   return product ? foldName(product.name) : undefined;
@@ -80,7 +82,7 @@ function usesOf({ market, edits }: Plan, key: Key): readonly { readonly id: Key;
   return edited ?? linksOf(market, key)?.uses ?? [];
 }
 
-/** The sales that name the item or its product. */
+/** Returns the sales that list the item or its product directly, not through a component. */
 function ownSales(plan: Plan, key: Key): readonly SaleRow[] {
   const { byGoods } = indexOf(plan.market, salesTable);
   const product = productOf(plan, key);
@@ -99,8 +101,9 @@ const firstMissing = (sales: readonly SaleRow[], from: readonly SaleRow[]) =>
   sales.find((sale) => !from.includes(sale));
 
 /**
- * A product with terms or a sale is renamed if all its variants move to one unused name. Other products have no state
- * to preserve.
+ * Adds to `after` the products that the edits rename: those whose variants all move to one unused name. Only products
+ * with terms of sale or in a sale count, because others have no state to preserve. Refuses if too many rows would
+ * change.
  */
 function findRenames(before: Plan, after: Plan): Refusal | undefined {
   const { market, edits, renames, formerNames } = after;
@@ -134,7 +137,8 @@ function findRenames(before: Plan, after: Plan): Refusal | undefined {
 function saleRefusal(before: Plan, after: Plan, key: Key): Refusal | undefined {
   const [had, has] = [allSales(before, key), allSales(after, key)];
   const own = ownSales(after, key);
-  // An import may apply this item's row before the row that puts its new quota into the sale.
+  // An import may apply this item's row before the row that puts its new component into the sale. The item must stay in
+  // the sale meanwhile.
   const meanwhile = usesOf(after, key).flatMap(({ id }) =>
     ownSales(typeof id === "string" ? after : before, id),
   );
@@ -157,8 +161,8 @@ function* affectedItems(before: Plan, after: Plan): Iterable<Key> {
 }
 
 /**
- * Returns the terms that an item is certain to get by joining a product. If all variants leave, the product may be
- * deleted before the item joins.
+ * Returns the terms of sale that an item is certain to get by joining a product. There are none if all current variants
+ * leave, because the product may then be deleted before the item joins.
  */
 function termsOnJoining(after: Plan, { name }: ProductRequest): ItemTerms | undefined {
   const product = foldName(name);
@@ -166,7 +170,10 @@ function termsOnJoining(after: Plan, { name }: ProductRequest): ItemTerms | unde
   return variants.find(({ id }) => productOf(after, id) === product)?.links?.product?.terms;
 }
 
-/** An item may leave a product if terms at least as strict hold afterwards, and no purchases would be forgotten. */
+/**
+ * Refuses to take an item out of its product if the item's limits or sale dates would become looser, or if purchase
+ * counts would be lost.
+ */
 function termsRefusal(after: Plan, { item, product, terms = {} }: LinkEdit): Refusal | undefined {
   const { market } = after;
   const link = linksOf(market, item)?.product;
@@ -183,14 +190,20 @@ function termsRefusal(after: Plan, { item, product, terms = {} }: LinkEdit): Ref
   return isLooser || losesCounts ? refuse(market, item, "loses-terms", link.name) : undefined;
 }
 
-/** If all variants of a product are replaced, the order of the rows would decide whether the new ones get its terms. */
+/**
+ * Refuses edits that replace all variants of a product with terms of sale. Whether the new variants got those terms
+ * would depend on the order of the import's rows.
+ */
 function joiningRefusal(after: Plan, { item, product }: LinkEdit): Refusal | undefined {
   const link = product && variantsOf(after.market, product.name)[0]?.links?.product;
   if (!link?.terms || after.renames.has(foldName(link.name))) return undefined;
   return termsOnJoining(after, link) ? undefined : refuse(after.market, item, "loses-terms", link.name);
 }
 
-/** A hold keeps the units that it took when it was made, so a quota that is linked later would not count it. */
+/**
+ * Refuses to add a component to an item that is in an active hold. The hold keeps only the units that it took when it
+ * was made, so the new component's stock would not account for it.
+ */
 function holdRefusal(before: Plan, after: Plan): Refusal | undefined {
   const { market } = after;
   const quotas = new Map<ItemId, Key>();
@@ -211,7 +224,10 @@ function holdRefusal(before: Plan, after: Plan): Refusal | undefined {
   return undefined;
 }
 
-/** Returns a refusal, or the products that must be renamed before the edits are applied. It changes nothing. */
+/**
+ * Checks edits of products and components, without changing anything. Returns a refusal, or the products that must be
+ * renamed before the edits are applied.
+ */
 export function planLinks(market: Market, edits: readonly LinkEdit[]): Refusal | Renames {
   if (!linkRules.of(market).protectsLinks) return new Map();
   const hasSales = indexOf(market, salesTable).byName.size > 0;

@@ -54,7 +54,7 @@ function stagedRename(rules?: number): Shop {
   return shop;
 }
 
-test("from rules 9 on, a product stays in its sale between the parts of an import that renames it", () => {
+test("from rules version 9, a product stays in its sale while an import that renames it is half applied", () => {
   for (const [rules, outcome] of [
     [8, "done"],
     [9, "not-admitted"],
@@ -66,19 +66,19 @@ test("from rules 9 on, a product stays in its sale between the parts of an impor
   }
 });
 
-test("a rename that is too large for one command is refused", () => {
+test("an import is refused if renaming a product would change more rows than one command may", () => {
   const shop = stagedRename();
   shop.overrideRules({ renamedRowsMax: 101 });
   assert.partialDeepStrictEqual(shop.runOne(commit), { refusal: { why: "too-large" } });
 });
 
-test("a hold made while an import is staged prevents the import from linking the held item to a quota", () => {
+test("an import that gives an item a new component is refused if the item was held while the import was staged", () => {
   const shop = openShop();
   shop.run([...linking, hold(30)]);
   assert.partialDeepStrictEqual(shop.runOne(commit), { refusal: { why: "held", name: "Lamp", by: "Rope" } });
 });
 
-test("sales and holds wait for an accepted import that links a quota, also after a restart", () => {
+test("while an accepted import has yet to give an item its component, new sales and holds of that item are refused, even after a restart", () => {
   const first = openShop();
   first.run([...linking, commit, { kind: "apply-import" }]);
   for (const shop of [new Shop(restoreMarket(marketState(first.market)), first), first]) {
@@ -88,7 +88,7 @@ test("sales and holds wait for an accepted import that links a quota, also after
   }
 });
 
-test("an edit, a sale or a real import drops a staged dry run, even after a restart", () => {
+test("a staged dry run of an import is discarded by an item edit, a new sale or a real import, even after a restart", () => {
   const part = (sequence: number) => importPart(inSession(sequence), 0, [move(2, "Old")]);
   const others: readonly Command[] = [
     { ...move(3, "Old"), id: inSession(2) },

@@ -1,4 +1,4 @@
-/** Applies link-plan.ts to every command that can change an item's product or what it uses. */
+/** Policies that run the checks of link-plan.ts for every command that can change an item's product or components. */
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
@@ -49,7 +49,7 @@ export const protectionOnEdit: Protection<EditRequest> = {
   decide(transaction, command, decide) {
     const { market } = transaction;
     const item = changesLinks(command) ? resolveItem(market, command.item) : undefined;
-    // The command itself refuses unknown items and invalid uses.
+    // The command itself refuses unknown items and invalid components.
     if (item === undefined || usesRefusal(market, item, command.uses ?? [])) return decide(command);
     const plan = planLinks(market, [{ ...command, item: item.id }]);
     return "reason" in plan ? plan : decide({ ...command, beforeEdit: () => rename(transaction, plan) });
@@ -62,7 +62,8 @@ export const protectionOnRename: Protection<{ readonly product: string; readonly
     const { market } = transaction;
     const { product, name } = command;
     if (name === undefined) return decide(command);
-    // If the new name is in use, either it is another spelling of the old name, or the command refuses it.
+    // If the new name already exists, no variant moves: it is either a new spelling of the old name, or the command
+    // refuses it.
     const moved = market.variants.has(foldName(name)) ? [] : variantsOf(market, product);
     const plan = planLinks(
       market,
@@ -76,8 +77,8 @@ export const protectionOnRename: Protection<{ readonly product: string; readonly
 };
 
 /**
- * Products are renamed when the import is accepted, because their variants may be in different parts. Like every refusal of
- * an import, this one drops its staged parts.
+ * Checks all product and component edits of an import when it is committed. Products are renamed at that point too,
+ * because their variants may be in different parts. A refusal also discards the staged parts.
  */
 export const protectionOnImport: Protection<{ readonly import: Hash128; readonly parts: number }> = {
   refusals: [itemProtected],
@@ -99,7 +100,10 @@ export const protectionOnImport: Protection<{ readonly import: Hash128; readonly
   },
 };
 
-/** Refuses a new sale during an accepted import, which was not checked against that sale and can no longer be refused. */
+/**
+ * Refuses a new sale while an import is in progress. An accepted import was not checked against that sale, and can no
+ * longer be refused.
+ */
 export const importLockOnSale: typeof importLock = {
   ...importLock,
   decide: (transaction, command, decide) =>
@@ -108,7 +112,7 @@ export const importLockOnSale: typeof importLock = {
       : decide(command),
 };
 
-/** Refuses to hold an item that an accepted import has yet to link to its quotas. */
+/** Refuses to hold an item while an accepted import has yet to set its components. */
 export const { making: pendingQuotas, changing: pendingQuotasOnChange } = takingPolicies<
   typeof importInProgress
 >({

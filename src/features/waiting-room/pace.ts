@@ -1,6 +1,7 @@
 /**
- * The leader decides how many buyers to let in, from the free stock and from the front-ends' reports. The reports are
- * not on the log, so a new leader starts without them. Only the resulting admission threshold is logged.
+ * The leader decides how many buyers to admit to a sale, from the free stock and from the front-ends' reports of who is
+ * waiting. The reports are not in the log, so a new leader starts without them. Only the resulting admission threshold
+ * is logged.
  */
 import { boolean, type Described, extendedRecord, record, varint } from "../../lib/codec.ts";
 import { hintsOf, indexOf, type Market } from "../../market/state/market.ts";
@@ -23,20 +24,23 @@ import {
   usedAdmissionsTable,
 } from "./tables.ts";
 
-/** Maximum number of admitted buyers who have taken nothing yet. */
+/** Maximum number of "shoppers": admitted buyers who have not yet bought or held anything. */
 const shoppersMax = 5_000;
 /** Smooths the estimated conversion rate, by assuming this many additional admitted buyers who all bought. */
 const assumedBuyers = 5;
-/** A report is fresh for this many ticks. Front-ends report twice per tick. */
+/** A front-end's report of waiting buyers counts as fresh for this many ticks. Front-ends report twice per tick. */
 const reportFreshTicks = 2;
 
-/** After this many ticks, the buyers of a front-end that has died have polled another front-end, or are behind a barrier. */
+/**
+ * How long the leader keeps a front-end's last report. If that front-end has died, its buyers have by then polled
+ * another one, or are behind a barrier.
+ */
 const reportLifetimeTicks = (sale: SaleRow): number => shortPauseMax(sale) + 5;
 
 export const step = extendedRecord(
   record("a step of a sale", {
     sale: commandPosition,
-    /** The new admission threshold, and how many buyers it admits. */
+    /** The rank below which buyers are now admitted, and how many new buyers that admits. */
     below: varint(),
     count: varint(),
     hasQueue: boolean,
@@ -52,20 +56,26 @@ interface PacingState {
   /** The latest reports, keyed by the front-end's id. */
   readonly reports: Map<number, { readonly tick: number; readonly census: Census }>;
   /**
-   * The census of waiting buyers. It is cached until the next tick, because anybody may query it. A report of a short
-   * queue refreshes it sooner.
+   * The merged census of waiting buyers. It is cached until the next tick, because any caller can query it. A report
+   * that lists a whole queue clears the cache sooner.
    */
   queue: Census | undefined;
-  /** The ticks since which this replica has continuously led, and has continuously received reports. */
+  /**
+   * `ledSince` is the tick since which this replica has led without a break, and `reportedSince` the tick since which
+   * it has had fresh reports.
+   */
   ledSince: number;
   reportedSince: number;
   lastStep: number;
-  /** Since when admitted buyers have left free units untouched, and the units that had been taken by then. */
+  /**
+   * `idleSince` is the tick since which admitted buyers have taken none of the free units. `taken` is how many units
+   * they had taken by then.
+   */
   idleSince: number;
   taken: number;
 }
 
-/** Creates the leader's state for each sale, keyed by the sale's id. */
+/** Creates the empty map from sale ids to the leader's pacing state. */
 const newPacingStates = (): Map<number, PacingState> => new Map();
 
 function pacingStateOf(market: Market, sale: SaleRow): PacingState {
@@ -91,7 +101,7 @@ export function noteReport(market: Market, sale: SaleRow, frontend: number, cens
   if (!census.isCut) watch.queue = undefined;
 }
 
-/** All buyers whom a front-end has seen lately, from the rank `from` on. */
+/** Merges the front-ends' latest reports into one census, starting at the rank `from`. */
 function censusOf({ reports }: PacingState, sale: SaleRow, from: number): Census {
   return mergeCensuses(
     Array.from(reports.values(), ({ census }) => census),
@@ -107,9 +117,10 @@ export function queueOf(market: Market, sale: SaleRow): Census {
 }
 
 /**
- * How many buyers should be shopping for the free units. If many of the admitted have bought nothing, more are let in. That
- * factor grows only slowly with the sale's age, because buyers who are still choosing look the same at first. Units that
- * nobody has wanted for a whole admission, such as a rare size, double it again and again.
+ * Returns how many admitted buyers should be shopping at once for the free units. The fewer admitted buyers have bought
+ * so far, the higher the number. That factor is capped by the sale's age, because at first buyers who are still
+ * choosing look like buyers who left. If nobody takes a unit for a whole admission period, as with a rare size, the
+ * number keeps doubling.
  */
 function targetShopperCount(market: Market, sale: SaleRow, watch: PacingState, shoppers: number): number {
   const { buyers, admitted, opensAt, admissionSeconds } = factsOf(market, sale);
@@ -125,8 +136,8 @@ function targetShopperCount(market: Market, sale: SaleRow, watch: PacingState, s
 }
 
 /**
- * How many more buyers can each take `unitsPerBuyer`. A smaller remainder goes to one buyer, once no admitted buyer can
- * take it.
+ * Returns how many more buyers can each get `unitsPerBuyer` of the free units. If fewer units are left, one more buyer
+ * is admitted once none are promised to other buyers.
  */
 function countServableBuyers(free: number, promised: number, unitsPerBuyer: number): number {
   const fitting = Math.floor((Math.min(free, shoppersMax * unitsPerBuyer) - promised) / unitsPerBuyer);
@@ -134,9 +145,9 @@ function countServableBuyers(free: number, promised: number, unitsPerBuyer: numb
 }
 
 /**
- * Counts the ranks that can be admitted. Ranks of the last few seconds cannot, because their tickets are still being
- * issued, and would be admitted without being counted. Ranks far in the future come from a wrong clock, and are not
- * held back.
+ * Counts how many of the waiting `ranks` may be admitted now. Arrivals of the last few seconds may not: tickets for
+ * those seconds are still being issued, and would be admitted without being counted. Arrivals far in the future come
+ * from a wrong clock, and are not held back.
  */
 function countAdmissibleRanks({ time }: Market, { opensAt }: SaleRow, ranks: readonly number[]): number {
   const countBefore = (ms: number): number =>
@@ -154,7 +165,8 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
     Object.assign(watch, { ledSince: ticks, reportedSince: ticks });
   if (!hasFreshReport) watch.reportedSince = ticks;
   Object.assign(watch, { lastStep: ticks, queue: undefined });
-  // The buyers of a missing front-end would be admitted without being counted, until they have polled another front-end.
+  // If a front-end's report is missing, admit nobody until its buyers have polled another front-end. They would
+  // otherwise be admitted without being counted.
   const isIncomplete =
     ticks - watch.reportedSince <= reportLifetimeTicks(sale) &&
     sale.frontends.some((id) => !watch.reports.has(id));
@@ -171,7 +183,7 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
   const admits = isOpen && sale.state === "running" && hasFreshReport && !isIncomplete && waiting.length > 0;
   if (!admits) watch.idleSince = ticks;
   const { unitsPerBuyer } = sale;
-  // Without a limit, each admitted buyer is expected to take one unit.
+  // Without `unitsPerBuyer`, each admitted buyer is expected to take one unit.
   const expected =
     unitsPerBuyer === undefined
       ? shoppers + openAdmissions(market, sale)
@@ -206,7 +218,7 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
   return isUnchanged ? undefined : next;
 }
 
-/** Called at every tick while this replica leads. */
+/** Computes the next admission step of every running sale. The leader calls this at every tick. */
 export function nextSteps(market: Market, unitsAwaited: UnitsAwaited): readonly Step[] {
   const watches = hintsOf(market, newPacingStates);
   const running = [...indexOf(market, salesTable).byName.values()];

@@ -1,4 +1,7 @@
-/** In a presale the shop's server lets customers skip the queue. Their places in the queue stay as they are. */
+/**
+ * In a presale, the shop's server issues admissions that let customers skip the queue. Their places in the regular
+ * queue do not change.
+ */
 import { type Described, integer, optional, record, varint } from "../../lib/codec.ts";
 import { equalHash } from "../../lib/hash128.ts";
 import { command, noItems, nothing } from "../../market/core/command.ts";
@@ -14,7 +17,10 @@ import { type Admission, arrivalMax, lotBits } from "../orders/admission.ts";
 import { changeRefusals } from "./replies.ts";
 import { findSale, isPaused, type SaleRow, saleFacts, saleLimits, salesTable } from "./tables.ts";
 
-/** A presale ticket is marked by the highest arrival second, which no real queue reaches within a year. */
+/**
+ * Whether a ticket is a presale admission. Such tickets carry the highest arrival second, which no real queue reaches
+ * within a year.
+ */
 export const isIssued = ({ issued }: SaleRow, { arrival }: Pick<Admission, "arrival">): boolean =>
   issued !== undefined && arrival === arrivalMax;
 
@@ -58,7 +64,7 @@ export const issuedTable = table({
   restored: (row): IssuedRow => ({ ...row, expires: 0 }),
 });
 
-/** How many issued admissions can still be used. */
+/** Counts the sale's presale admissions that are neither used nor expired. */
 export function openAdmissions(market: Market, { id }: SaleRow): number {
   let count = 0;
   for (const { expires } of indexOf(market, issuedTable).unused.get(id) ?? [])

@@ -5,7 +5,7 @@ import { issuedTable, openAdmissions } from "./presale.ts";
 import { unitsOfSale } from "./sale-units.ts";
 import { missedRankThreshold, type SaleRow, usedAdmissionsTable } from "./tables.ts";
 
-/** The admissions of the queue that are neither used nor expired, according to the log. */
+/** Counts the admissions from the queue that are neither used nor expired, according to the replicated state. */
 function unusedAdmissions(market: Market, sale: SaleRow): number {
   let count = 0;
   for (const [i, { expires }] of sale.waves.entries())
@@ -17,7 +17,7 @@ function unusedAdmissions(market: Market, sale: SaleRow): number {
   return count;
 }
 
-/** The positions of the orders and holds whose admissions have not expired. */
+/** Yields the positions of the orders and holds that were made with an admission that has not expired yet. */
 function* recentUses(market: Market, sale: SaleRow): Iterable<number> {
   const missed = missedRankThreshold(sale, market.ticks);
   for (const { rank, position } of rowsOf(market, usedAdmissionsTable).groups.get(sale.id)?.values() ?? [])
@@ -27,9 +27,9 @@ function* recentUses(market: Market, sale: SaleRow): Iterable<number> {
 }
 
 /**
- * Counts the units that admitted buyers may still take or add to their holds. `shoppers` counts the admitted buyers
- * without a purchase whom front-ends report. The reports lack the buyers of a dead front-end, and the log lacks those
- * who were away when admitted.
+ * Counts the units that admitted buyers may still take or add to their holds. `shoppers` is the number of admitted
+ * buyers without a purchase, as front-ends report it. The log has its own count, and the higher one is used: reports
+ * miss the buyers of a dead front-end, and the log misses buyers who were not polling when admitted.
  */
 export function promisedUnits(
   market: Market,
@@ -42,7 +42,7 @@ export function promisedUnits(
   for (const position of recentUses(market, sale)) {
     const hold = rowsOf(market, holdsTable).get(position);
     if (hold === undefined || hold.end !== undefined) continue;
-    // A hold can swap all its units for those of the scarcest item.
+    // With the pacing `scarcest`, held units are not deducted, because a buyer can swap them all for the scarcest item.
     const taken = sale.pacing === "scarcest" ? 0 : unitsOfSale(market, sale, hold.lines);
     units += Math.max(0, unitsPerBuyer - taken);
   }

@@ -6,8 +6,8 @@ import { type Goods, itemsOf, ticketedItems } from "./stock.ts";
 import { saleLimits } from "./tables.ts";
 
 /**
- * Suggests a `unitsPerBuyer`: the goods' highest purchase limit, or else `fallback`, and at least enough for any one
- * bundle.
+ * Suggests a sale's `unitsPerBuyer`: the highest purchase limit of its items, or `fallback` if they have none. The
+ * result is at least enough to buy any one bundle.
  */
 export function suggestUnitsPerBuyer(market: Market, goods: Goods, fallback: number): number {
   const items = itemsOf(market, goods);

@@ -10,7 +10,10 @@ import { type Goods, stockOf } from "./stock.ts";
 import { factsOf, findSale, type SaleRow, saleFacts, salesTable, thresholdOf, viewedSale } from "./tables.ts";
 import { warningsQuery } from "./warnings.ts";
 
-/** A sale as it is now. `waiting` is known only to the leader. */
+/**
+ * The current state of a sale, as a query returns it. Only the leader knows `waiting`, the number of buyers in the
+ * queue.
+ */
 export const saleView = record("a sale's state", {
   sale: viewedSale,
   time: varint(),
@@ -20,7 +23,7 @@ export const saleView = record("a sale's state", {
   waiting: varint(),
   /** The census of the waiting buyers. */
   census: optional(1, census),
-  /** The goods that anonymous callers and buyers see, if some of the sale's goods are hidden. */
+  /** The sale's items and products that strangers and buyers may see. Present only if some are hidden. */
   visible: optional(64, record("visible goods", { items: saleFacts.items, products: saleFacts.products })),
 });
 export type SaleView = Described<typeof saleView>;
@@ -48,7 +51,10 @@ function viewOf(market: Market, sale: SaleRow, withCensus: boolean): SaleView {
   };
 }
 
-/** With `report`, a front-end also tells the leader which buyers have polled it. */
+/**
+ * Returns one sale's current state. A front-end can attach a `report`, which tells the leader which buyers have polled
+ * it.
+ */
 const saleQuery = query({
   kind: "sale",
   code: 100,

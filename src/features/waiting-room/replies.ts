@@ -5,14 +5,14 @@ import { refusal, reply } from "../../market/state/reply.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
 import { type SaleFacts, saleFacts, saleFactsRow } from "./tables.ts";
 
-/** `time` is the market's time in Unix milliseconds. */
+/** Returns the status that the API shows for a sale. `time` is the market's time in Unix milliseconds. */
 export const statusOf = (
   { state, opensAt }: SaleFacts,
   time: number,
 ): "scheduled" | "open" | "paused" | "ended" =>
   state !== "running" ? state : time < opensAt ? "scheduled" : "open";
 
-/** The sale as the API's JSON. */
+/** Formats a sale as JSON for an HTTP response. */
 export function renderSale(
   sale: SaleFacts,
   time: number,
@@ -35,7 +35,7 @@ export function renderSale(
   });
 }
 
-/** `time` is the market's time. */
+/** The fields of a sale's reply and change. `time` is the market's time, from which the sale's status is derived. */
 const fields = { sale: saleFactsRow, time: varint() };
 
 export const saleReply = reply({

@@ -13,8 +13,9 @@ interface Line {
 export const lineOf = ({ id, links }: Item, quantity = 1): Line => ({ id, quantity, uses: links?.uses });
 
 /**
- * A bundle counts as its components that are in the sale. An item that is itself in the sale counts as at least one
- * unit, and as exactly one without `unitsPerBuyer`.
+ * Counts how many of the sale's units these lines take. A bundle counts as those of its components that are in the
+ * sale. An item that is itself in the sale counts as at least one unit, and as exactly one if the sale has no
+ * `unitsPerBuyer`.
  */
 export function unitsOfSale(market: Market, sale: SaleRow, lines: readonly Line[]): number {
   const isOfSale = (id: ItemId): boolean => saleOfItem(market, itemWithId(market, id))?.id === sale.id;

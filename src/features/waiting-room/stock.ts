@@ -1,4 +1,4 @@
-/** How many units a sale has left. A stock that several of its items share counts once. */
+/** Counts the units that a sale has left. A component that several of its items share is counted once. */
 import type { ItemId } from "../../lib/units.ts";
 import { effectiveTerms, isOnSale } from "../../market/items/bundle-terms.ts";
 import { stocksTaken } from "../../market/items/item-stock.ts";
@@ -15,27 +15,34 @@ export function itemsOf(market: Market, { items, products }: Goods): readonly It
   return [...new Set([...items.map(({ id }) => itemWithId(market, id)), ...variants])];
 }
 
-/** The sale's items and the bundles that contain them, in no particular order. */
+/**
+ * Returns the items that need the sale's ticket: its own items and the bundles that contain them, in no particular
+ * order.
+ */
 export function ticketedItems(market: Market, sale: Goods): readonly Item[] {
   const ids = new Set(itemsOf(market, sale).flatMap(({ id }) => [id, ...(market.users.get(id) ?? [])]));
   return Array.from(ids, (id) => itemWithId(market, id));
 }
 
 /**
- * The items that need the sale's ticket and can be bought. Those that take the fewest shared units come first. The
- * greatest possible count would be an integer packing problem; this order gives an achievable count, and 0 only if
- * nothing is left.
+ * Returns the items over which a sale's stock is counted: those that need its ticket and pass `isSold`. Items that take
+ * the fewest component units come first. Finding the greatest possible count would be an integer packing problem; this
+ * order gives an achievable count, which is 0 only if nothing is left.
  */
 function countedItems(market: Market, sale: Goods, isSold: (item: Item) => boolean): readonly Item[] {
   const shared = ({ links }: Item): number => links?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 0;
-  // A sale of hidden items alone is not sold out: they are yet to be revealed, or the shop's server sells them.
+  // Hidden items count only if all are hidden. Such a sale is not sold out: its items are yet to be revealed, or the
+  // shop's server sells them.
   const sold = ticketedItems(market, sale).filter(isSold);
   return (sold.every(isHidden) ? sold : sold.filter((item) => !isHidden(item))).sort(
     (a, b) => shared(a) - shared(b) || a.id - b.id,
   );
 }
 
-/** Counts the units of the items that can be bought together. `unitsOf` gives the size of each stock. */
+/**
+ * Counts how many units of these items can be bought together, filling them in the given order. `unitsOf` returns the
+ * size of each stock.
+ */
 function countUnits(
   market: Market,
   items: readonly Item[],
@@ -56,11 +63,14 @@ function countUnits(
 
 const freeUnits = ({ quantity }: Item): number => quantity;
 
-/** The free units, and the held ones that may come back. Waiting-list offers do not count. */
+/**
+ * Returns an item's free units plus its held units, which may come back. Units held for waiting-list offers are
+ * excluded.
+ */
 const unsoldUnits = (market: Market, { id, quantity, held }: Item): number =>
   quantity + held - (indexOf(market, holdsTable).offered.get(id) ?? 0);
 
-/** The counted items that are on sale now, or whose sale dates begin later. */
+/** Returns the sale's items and bundles that are on sale now, or will be at a later date. */
 export const expectedItems = (market: Market, sale: Goods): readonly Item[] =>
   countedItems(market, sale, (item) => {
     const { availableFrom = 0 } = effectiveTerms(market.items, item);
@@ -68,9 +78,10 @@ export const expectedItems = (market: Market, sale: Goods): readonly Item[] =>
   });
 
 /**
- * The item that would run out first if all buyers chose it, and how many of the sale's units they could take until then.
- * No mix of items exhausts a stock sooner. Sold-out items are skipped. An item whose last units are held has 0 units: if they
- * come back, they are due to the first in line, whose admission must not have expired by then.
+ * Finds the item that would run out first if all buyers chose it, and how many of the sale's units they could take
+ * until then. No mix of items exhausts a stock sooner. Sold-out items are skipped. An item whose last units are held
+ * counts as 0 units, which stops admissions: if those units come back, they must go to the first buyer in line, whose
+ * admission must not have expired by then.
  */
 export function scarcestOf(
   market: Market,
@@ -87,8 +98,8 @@ export function scarcestOf(
 }
 
 /**
- * Counts the units that admitted buyers could take now. With `unitsPerBuyer`, they are assumed to choose the items that
- * use the most units, or under the pacing `scarcest` the scarcest item.
+ * Counts the units that admitted buyers could take now. With `unitsPerBuyer`, buyers are assumed to choose the items
+ * that take the most units. With the pacing `scarcest`, they are assumed to choose the scarcest item.
  */
 export function unitsOnSale(market: Market, sale: SaleRow): number {
   const items = countedItems(market, sale, (item) => isOnSale(market.items, item, market.time));
@@ -99,7 +110,7 @@ export function unitsOnSale(market: Market, sale: SaleRow): number {
   );
 }
 
-/** Returns the stock that buyers may still get, including items whose sale dates begin later. */
+/** Returns a sale's free and held units, including those of items that go on sale later. */
 export function stockOf(market: Market, sale: Goods): { readonly available: number; readonly held: number } {
   const items = expectedItems(market, sale);
   const available = countUnits(market, items, freeUnits);

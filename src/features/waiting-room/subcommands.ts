@@ -1,4 +1,4 @@
-/** The command line for sales. */
+/** Declares the subcommand `sale`. */
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { choice, integer, quoteForMessage, text, texts } from "../../lib/command-line/flags.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";

@@ -1,4 +1,7 @@
-/** Sales with their thresholds, and the admissions that were used. A waiting buyer has no row. */
+/**
+ * The tables of sales and of used admissions. A sale stores up to which rank buyers are admitted, so a waiting buyer
+ * needs no row.
+ */
 import {
   boolean,
   choice,
@@ -31,13 +34,13 @@ export const saleLimits = {
   admissionSecondsMax: 900,
   unitsPerBuyerMax: 1_000_000,
   admittedPerTick: 2_000,
-  /** How long a barrier may last. Every polling interval is shorter. */
+  /** The longest time for which a barrier may block admissions. Every buyer's polling interval is shorter. */
   barrierTicks: 600,
   /** Maximum number of front-ends whose reports the leader uses. */
   frontends: 256,
   /** Maximum number of used admissions of all running sales. */
   uses: 1_000_000,
-  /** Maximum number of customers with an issued admission, in all running sales. */
+  /** Maximum number of customers with a presale admission, in all running sales. */
   issued: 250_000,
 } as const;
 
@@ -81,7 +84,10 @@ const optionalFields = {
   issued: optional(1, varint()),
   /** How many units one admission can take. */
   unitsPerBuyer: optional(2, unitsPerBuyer),
-  /** Which stock limits the admissions. If the operator has not chosen, it is absent and `total` applies. */
+  /**
+   * Whether the scarcest item's stock or the total stock limits admissions. If the operator has not chosen, the field
+   * is absent and `total` applies.
+   */
   pacing: optional(8, pacing),
 };
 
@@ -90,24 +96,30 @@ export type SaleFacts = Described<typeof saleFactsRow>;
 
 export const frontendIds = list(varint(), 0, saleLimits.frontends, "a number of front-ends");
 
-/** Nobody from `rank` on is admitted before the tick `until` (barriers.ts). */
+/** A promise that no buyer from `rank` on is admitted before the tick `until` (barriers.ts). */
 const barrier = record("a barrier", { rank: varint(), until: varint<Ticks>() });
 export type Barrier = Described<typeof barrier>;
 
-/** A sale's barriers ascend by rank and by tick. */
+/** A sale's barriers, sorted so that both `rank` and `until` increase. */
 export const barriersField = { barriers: optional(16, list(barrier, 1)) };
 
 /** The fields of a sale that front-ends receive. */
 const saleFields = {
   ...saleFacts,
   /**
-   * The waves of admissions, in ascending order. Each admits the ranks from the previous wave up to `below`, until the
-   * tick `expires`.
+   * Buyers are admitted in waves, listed oldest first. A wave admits the ranks from the previous wave's `below` up to
+   * its own, and its admissions last until the tick `expires`.
    */
   waves: list(record("a wave", { below: varint(), expires: varint<Ticks>() })),
-  /** Whether buyers wait, or admitted ones need the free units, as the leader last saw it. */
+  /**
+   * Whether, at the leader's last step, buyers were waiting or admitted buyers needed all free units. Waiting lists
+   * then get no offers.
+   */
   hasQueue: boolean,
-  /** The front-ends that reported buyers at the leader's last step. A new leader knows from this whose reports it lacks. */
+  /**
+   * The front-ends that were reporting waiting buyers at the leader's last step. This tells a new leader whose reports
+   * to wait for.
+   */
   frontends: frontendIds,
 };
 
@@ -136,10 +148,10 @@ export type SaleRow = Described<typeof saleRow>;
 
 export const isPaused = ({ state }: SaleRow): boolean => state === "paused" || state === "suspended";
 
-/** Ranks below this have been admitted at some time. */
+/** Returns a sale's admission threshold: every rank below it has been admitted at some time. */
 export const thresholdOf = ({ waves }: SaleRow): number => waves.at(-1)?.below ?? 0;
 
-/** Ranks below this have missed their admission. */
+/** Returns the rank below which all admissions have expired. */
 export const missedRankThreshold = ({ waves }: SaleRow, ticks: number): number =>
   waves.findLast(({ expires }) => expires <= ticks)?.below ?? 0;
 
@@ -154,7 +166,7 @@ export function admissionStatusOf(
   return wave.expires > ticks ? wave.expires - ticks : "missed";
 }
 
-/** The sales that have not ended. */
+/** Indexes the sales that have not ended. */
 class SaleIndex implements TableIndex<SaleRow> {
   readonly byName = new Map<string, SaleRow>();
   /** The sales, keyed by an item's id, or by a product's case-folded name. */
@@ -194,17 +206,18 @@ export const salesTable = table({
   weight: ({ items, waves, barriers = [] }) => 1 + (items.length + waves.length + barriers.length) / 10,
   restored: (sale, { rules, ticks }): SaleRow => ({
     ...sale,
-    // A restore pauses the sale: admissions used after the backup are valid again, and the operator may have ended the
-    // sale.
+    // A restore pauses a running sale. Admissions that were used after the backup would be valid again, and the
+    // operator may have ended the sale since.
     ...(sale.state === "running" && { state: rules < suspendedSince ? "paused" : "suspended" }),
-    // Buyers may be waiting behind barriers that were added after the backup.
+    // Barriers that were added after the backup are lost, but buyers may still rely on them. So block all admissions
+    // for a barrier's longest duration.
     ...(sale.barriers?.some(({ until }) => until > ticks) && {
       barriers: [{ rank: 0, until: asTicks(ticks + saleLimits.barrierTicks) }],
     }),
   }),
 });
 
-/** The running sale of this name, or else the newest that has ended. */
+/** Finds the sale with this name that has not ended, or else the newest ended one. */
 export function findSale(market: Market, name: string): SaleRow | undefined {
   const folded = foldName(name);
   const running = indexOf(market, salesTable).byName.get(folded);
@@ -216,7 +229,7 @@ export function findSale(market: Market, name: string): SaleRow | undefined {
   );
 }
 
-/** The running sale that has the item, by itself or through its product. */
+/** Finds the running or paused sale that lists this item or its product. */
 export function saleOfItem(market: Market, { id, links }: Item): SaleRow | undefined {
   const { byGoods } = indexOf(market, salesTable);
   return byGoods.get(id) ?? (links?.product && byGoods.get(foldName(links.product.name)));
@@ -226,7 +239,9 @@ const usedAdmissionRow = record("a used admission", {
   sale: commandPosition,
   lot: varint(),
   rank: varint(),
-  /** The customer's tickets with an earlier arrival are void. */
+  /**
+   * The first arrival second of a valid ticket: this customer's tickets with an earlier arrival can no longer be used.
+   */
   validFrom: varint(),
   /** The position of the order or hold that used the admission. */
   position: commandPosition,

@@ -1,4 +1,4 @@
-/** Finds settings of sales and bundles that probably do not do what the shop means. The back office and `doctor` show them. */
+/** Finds settings of sales and bundles that are probably mistakes. The back office and `doctor` show these warnings. */
 import { choice, type Described, optional, record, varint } from "../../lib/codec.ts";
 import { query } from "../../market/core/query.ts";
 import { coversBundles, effectiveTerms, inheritableTerms } from "../../market/items/bundle-terms.ts";
@@ -13,7 +13,10 @@ import { type SaleRow, salesTable } from "./tables.ts";
 export const bundleWarningsMax = 20;
 /** The `unitsPerBuyer` that is suggested for items without a purchase limit. */
 const defaultUnitsPerBuyer = 2;
-/** A sale is slow if it would last longer than this at its present pace, with buyers who use all their time. */
+/**
+ * A sale gets the warning `slow-pacing` if it would last longer than this, assuming that each buyer takes the whole
+ * admission time.
+ */
 const slowSaleSeconds = 3_600;
 
 export const warningRow = record("a warning", {
@@ -27,7 +30,7 @@ export const warningRow = record("a warning", {
   ]),
   /** The name of the sale, or of the bundle's component for `bypassed-terms`. */
   name: itemName,
-  /** The first item that shows the problem. */
+  /** The name of the first item that has the problem. */
   item: itemName,
   /** A suggested `unitsPerBuyer` that would solve the problem. */
   unitsPerBuyer: optional(1, varint()),
@@ -46,7 +49,7 @@ function* pacingWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   if (scarcest === undefined) return;
   const { item, units } = scarcest;
   const { available } = stockOf(market, sale);
-  // A remainder that is too small for one more pack does not count as a separate stock.
+  // Do not warn if the stock besides the scarcest item's is too small for even one more unit of that item.
   if (available - units < unitsOfSale(market, sale, [lineOf(item)])) return;
   const rounds = available / Math.max(units, unitsPerBuyer);
   if (pacing === undefined) yield { kind: "separate-stocks", name, item: item.name };
@@ -75,7 +78,7 @@ function* saleWarnings(market: Market, sale: SaleRow): Iterable<Warning> {
   };
 }
 
-/** Whether the bundle can be bought at times or in numbers that the used item's terms forbid. */
+/** Whether buying the bundle gets around the sale dates or purchase limits of its component `used`. */
 function bypassesComponentTerms(market: Market, bundle: Item, used: Item): boolean {
   const { availableFrom: from = 0, availableUntil: until = Number.POSITIVE_INFINITY } = effectiveTerms(
     market.items,
@@ -95,7 +98,10 @@ function bypassesComponentTerms(market: Market, bundle: Item, used: Item): boole
   return (maxPerOrder ?? maxPerCustomer) !== undefined && !sharesLimits;
 }
 
-/** Returns the warnings about bundles. `only` limits them to those in which that item is the bundle or the used item. */
+/**
+ * Warns about bundles that bypass a component's terms of sale. If `only` is an item's id, only that bundle or component
+ * is checked.
+ */
 function bundleWarnings(market: Market, only: number | undefined): readonly Warning[] {
   const found: Warning[] = [];
   for (const [id, users] of market.users) {

@@ -1,6 +1,6 @@
 /**
- * Webhooks: receivers to which front-ends deliver every change. The market remembers each receiver's delivery position,
- * so that any front-end can continue.
+ * Webhooks: receivers to which front-ends deliver every change. The market stores how far each receiver has got, so
+ * that any front-end can continue the deliveries.
  */
 
 import { checked, list, varint } from "../../lib/codec.ts";
@@ -44,7 +44,7 @@ const commandDefaults = {
   changes: [],
 } as const;
 
-/** The receiver gets every change after this command. */
+/** Adds a webhook. Its receiver gets every change after this command. */
 const addCommand = command({
   ...commandDefaults,
   kind: "add-webhook",
@@ -85,7 +85,7 @@ const removeCommand = command({
   describe: ({ webhook }) => `remove webhook ${webhook}`,
 });
 
-/** Deliveries begin again where they failed. */
+/** Clears a webhook's failure, so that deliveries continue with the change that failed. */
 const resumeCommand = command({
   ...existingWebhookDefaults,
   kind: "resume-webhook",
@@ -100,7 +100,10 @@ const resumeCommand = command({
   describe: ({ webhook }) => `resume webhook ${webhook}`,
 });
 
-/** Replaces the secret. Only the replaced secret stays valid for the overlap, so any older secret expires immediately. */
+/**
+ * Replaces a webhook's signing secret. The replaced secret stays valid for `overlapSeconds`, and any older one expires
+ * immediately.
+ */
 const rotateCommand = command({
   ...existingWebhookDefaults,
   since: accessSince,
@@ -135,7 +138,10 @@ const reportCommand = command({
   code: 33,
   from: "frontend",
   body: {
-    /** The front-end's number. It keeps its claims when it is restarted. */
+    /**
+     * The reporting front-end's number. It stays the same after a restart, so the front-end keeps the webhooks that it
+     * has claimed.
+     */
     frontend: varint(),
     reports: list(webhookReport, 1, 1_000, "a number of reports"),
   },
@@ -163,7 +169,10 @@ const webhooksQuery = query({
   run: (market) => rowsOf(market, webhooksTable).all(),
 });
 
-/** A webhook that was removed stays removed, and a secret that was replaced is replaced again. */
+/**
+ * Returns the commands with which a point-in-time restore removes the webhooks that were removed later, and rotates the
+ * secrets that were rotated later.
+ */
 function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
   return rowsOf(market, webhooksTable)
     .all()

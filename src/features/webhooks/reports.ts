@@ -1,7 +1,7 @@
 /**
- * What front-ends have delivered, and which webhooks they claim. Usually one front-end delivers to a webhook, because
- * it has the claim. Two front-ends would only cause duplicate deliveries: each begins after `delivered` and continues
- * in order.
+ * Records the front-ends' reports of webhook deliveries. A report also claims the webhook for that front-end for a
+ * while, so that usually only one delivers to it. If two did, the receiver would only get duplicates: each front-end
+ * starts after `delivered` and continues in order.
  */
 import type { Described } from "../../lib/codec.ts";
 import { flag, optional, record, varint } from "../../lib/codec.ts";
@@ -22,14 +22,17 @@ export const webhookReport = record("a report on a webhook", {
   error: optional(1, text("an error")),
   /** The receiver wants no more changes. */
   isFinal: flag(2),
-  /** The front-end gives up its claim. */
+  /** Set if the front-end stops delivering to this webhook, so that another one may take over. */
   releases: flag(4),
   /** The receiver has accepted a change since the last report, perhaps one of many at the same position. */
   accepted: flag(8),
 });
 export type WebhookReport = Described<typeof webhookReport>;
 
-/** Reports on webhooks that were removed, have failed or are claimed by another front-end have no effect. */
+/**
+ * Applies a front-end's delivery report. It is ignored if the webhook was removed, has failed for good, or is claimed
+ * by another front-end.
+ */
 export function recordReport(transaction: Transaction, frontend: number, report: WebhookReport): void {
   const row = rowsOf(transaction.market, webhooksTable).get(report.webhook);
   if (row === undefined || row.failure?.isFinal === true) return;
@@ -62,7 +65,9 @@ function applyReport(
   };
 }
 
-/** End the claims of front-ends that have reported nothing for too long. */
+/**
+ * Frees the webhooks whose delivering front-end has not reported for too long, so that another front-end can take over.
+ */
 export function endClaims(transaction: Transaction): void {
   const { market } = transaction;
   for (const row of rowsOf(market, webhooksTable).all()) {

@@ -1,4 +1,4 @@
-/** What an operator can allow for webhooks. */
+/** Declares the setting `--allow-private-webhooks`. */
 import { toggle } from "../../lib/command-line/flags.ts";
 import type { Settings } from "../../lib/command-line/setting.ts";
 

@@ -1,4 +1,4 @@
-/** The command line for webhooks. */
+/** Declares the subcommand `webhook`. */
 import { integer } from "../../lib/command-line/flags.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
 import { overlapSeconds } from "./overlap.ts";

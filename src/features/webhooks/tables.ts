@@ -10,7 +10,7 @@ import { journalSince } from "../../market/versions.ts";
 export const webhookRules = ruleSet(
   {
     webhooksMax: 0,
-    /** A front-end loses its claim to a webhook when it has reported nothing for this many ticks. */
+    /** Another front-end may take over a webhook when the delivering one has reported nothing for this many ticks. */
     webhookClaimTicks: 15,
     /** How long a delivery is retried before the webhook is marked as failed. */
     webhookRetryTicks: 3 * 24 * 60 * 60,
@@ -40,7 +40,7 @@ export const webhookRow = record("a webhook", {
     record("a failure", {
       /** Why the last attempt failed. */
       error: text("an error"),
-      /** When the first attempt had failed. */
+      /** The tick and the time of the first failed attempt. */
       tick: varint<Ticks>(),
       at: varint(),
       /** Whether no more attempts are made until the webhook is resumed. */
@@ -87,7 +87,8 @@ export const webhooksTable = table({
   },
   later: { rotation: ["webhook_rotations", "webhook", "rotation"] },
   problem(rows, { position }, rules) {
-    if (rows.length > webhookRules.of({ rules }).webhooksMax) return `${rows.length} webhooks are too many`;
+    if (rows.length > webhookRules.of({ rules }).webhooksMax)
+      return `the state has ${rows.length} webhooks, which exceeds the limit`;
     const isNewer = rows.some((row) => Math.max(row.id, row.delivered, currentSecret(row)) > position);
     return isNewer ? "a webhook is newer than the state" : undefined;
   },

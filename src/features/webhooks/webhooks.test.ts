@@ -49,7 +49,7 @@ test("a webhook's delivery position starts at its creation and never decreases",
   );
 });
 
-test("one front-end delivers until it gives up its claim or is silent for 15 ticks", () => {
+test("a webhook stays assigned to one front-end until that front-end releases it or sends no report for 15 ticks", () => {
   const shop = openShop({ ...goods, restock: { everyTicks: 1_000, when: 0, to: 1 } });
   const webhook = add(shop, 0).id;
   const claimant = (row = rowsOf(shop.market, webhooksTable).all()[0]): number | undefined =>
@@ -72,7 +72,7 @@ test("one front-end delivers until it gives up its claim or is silent for 15 tic
   assert.equal(claimant(report(shop, 2, { webhook, releases: true })), undefined);
 });
 
-test("a webhook fails when a change could not be delivered for three days, and can be resumed", () => {
+test("a webhook is marked as failed when deliveries have failed for the whole retry period, and can then be resumed", () => {
   const shop = openShop();
   shop.overrideRules({ webhookRetryTicks: 3 });
   const webhook = add(shop, 0).id;
@@ -108,7 +108,7 @@ test("one delivered change clears a webhook's failure, even if more changes at t
   assert.deepEqual([recovered?.failure, recovered?.delivered], [undefined, webhook]);
 });
 
-test("rotating a webhook's secret keeps only the previous secret valid, and changes nothing else", () => {
+test("rotating a webhook's secret records the new and the previous secret, and keeps the delivery state", () => {
   const shop = openShop();
   const webhook = add(shop, 0).id;
   const rotation = (sequence: number, overlapSeconds: number, id = webhook): Command => {
@@ -132,7 +132,7 @@ test("rotating a webhook's secret keeps only the previous secret valid, and chan
   assert.equal(requiredRules(rotation(5, 0)), 6);
 });
 
-test("webhooks are limited in number, can be removed only once, and are unavailable under older rules", () => {
+test("a market accepts at most 20 webhooks, and none under rules version 3", () => {
   const shop = openShop();
   for (let i = 0; i < 20; i++) add(shop, i);
   const more: Command = { kind: "add-webhook", id: inSession(20), url };

@@ -8,7 +8,7 @@ import type { Position } from "../../lib/units.ts";
 import { commandPosition, orderFields, text } from "../values/field-codecs.ts";
 import { type ChangeRow, change } from "./change.ts";
 
-/** `id` is 0 for a credential that the market does not store. */
+/** The API key that sent a command. `id` is 0 for a credential that the market does not store. */
 const actingKey = record("a key", { id: varint(), name: text("a key's name") });
 
 /** Only a restore sets this: the position at which the original market executed the command that is now reapplied. */
@@ -16,14 +16,14 @@ const carriedFrom = optional(8, varint<Position>());
 
 export const actor = record("an actor", {
   key: optional(1, actingKey),
-  /** The customer who acted with a token that this key has signed. */
+  /** The buyer who sent the command, with a token signed by this API key. */
   buyer: optional(2, text("a buyer")),
   note: optional(4, text("a note")),
   carriedFrom,
 });
 export type Actor = Described<typeof actor>;
 
-/** This byte marks an actor prefix. No command uses it as its code. */
+/** The byte that starts an encoded actor in front of a command. No command uses it as its code. */
 export const actorCode = 0xff;
 
 /** Writes the actor prefix, which precedes the command's own bytes. */
@@ -48,15 +48,24 @@ export function withActors<C extends { readonly by?: Actor }>(command: Codec<C>)
   };
 }
 
-/** Records the actor of the other changes at its position. The feed does not show it as a separate change. */
+/**
+ * The journal change that says who caused the other changes of the same command. The feed does not show it as a
+ * separate change.
+ */
 export const actorRecorded = change({
   kind: "acted",
   code: 11,
   fields: {
     key: optional(1, actingKey),
-    /** Only a flag is stored. The buyer's name is the customer in the command's other changes, where it can be erased. */
+    /**
+     * Set if a buyer sent the command. The buyer's name is not stored here: it is the customer in the command's other
+     * changes, where it can be erased.
+     */
     isBuyer: flag(2),
-    /** `reference` contains the note's text. `customer` is the affected order's customer, whose erasure removes both fields. */
+    /**
+     * The caller's note, whose text is in `reference`. `customer` is the affected order's customer; erasing that
+     * customer removes both fields.
+     */
     note: optional(
       4,
       record("a note", {

@@ -1,6 +1,6 @@
 /**
- * The description of a kind of change, as the feed of changes shows it. Orders and cancellations have tables of their
- * own; all other changes are recorded in the journal. Rows in a change are as they were after it.
+ * `change()` declares a kind of change that the change feed shows. Orders and cancellations have tables of their own;
+ * all other changes are recorded in the journal. A change contains rows as they were after the change.
  */
 
 import { type AnyFields, type Flat, type Member, member, type RecordOf } from "../../lib/codec.ts";
@@ -27,19 +27,19 @@ export interface PersonalRow {
 export interface ShownChange {
   /** Distinguishes the change from others of its kind at the same position. */
   readonly number: number;
-  /** The change's own fields as JSON, without braces. */
+  /** The change's own JSON properties, without the enclosing braces. */
   readonly details?: string;
 }
 
 interface ShownRow {
   readonly position: Position;
   readonly at: number;
-  /** The text produced by `orderFields` of the row's changes. */
+  /** The extra JSON properties that the same command's other changes add to its order (see `orderFields` below). */
   readonly orderFields?: string | undefined;
 }
 
 interface ChangeBehaviour<T> {
-  /** The field that has a `PersonalRow`, if there is one. Filters and erasure use it. */
+  /** The name of the change's field that may name a customer (a `PersonalRow`), if any. Filters and erasure use it. */
   readonly personal: string | undefined;
   movements(change: T): readonly StockMovement[];
   /** Renders the change for the feed. */
@@ -47,13 +47,13 @@ interface ChangeBehaviour<T> {
   /** Fields that the feed adds to an order of the same command, as JSON without braces. */
   orderFields?(change: T): string | undefined;
   /**
-   * Set if the change results from stock that its command freed. The feed shows it after the command's other changes,
-   * without an actor.
+   * Set if the change is a consequence of freed stock, such as a waiting-list offer. The feed shows it after the
+   * command's other changes, and without the caller.
    */
   readonly followsStockRelease?: true;
-  /** Set if the caller requested the change. The feed then shows the actor despite `followsStockRelease`. */
+  /** Set if the caller asked for this change, so that the feed shows the caller even with `followsStockRelease`. */
   readonly keepsActor?: true;
-  /** A random id by which the store finds the change's journal row. */
+  /** Returns a random id, such as a hold's id, under which the store indexes the change's journal row. */
   key?(change: T): Hash128;
 }
 
@@ -74,8 +74,8 @@ export function change<const Kind extends string, F extends AnyFields>(
 }
 
 /**
- * What one command changed besides orders and cancellations. Together with their rows, the journal tells everything
- * that happened since the market adopted rules version 4.
+ * The changes of one command, other than new orders and cancellations. The journal and the tables of those two together
+ * record everything that happened since the market adopted rules version 4.
  */
 export interface JournalRow<Change = AnyChange> {
   readonly position: Position;

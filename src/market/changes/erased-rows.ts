@@ -9,7 +9,9 @@ export const customerErased = change({
   code: 10,
   fields: {
     orders: list(varint<OrderNumber>()),
-    /** The positions of the erased rows of all personal tables, not only of holds. */
+    /**
+     * The positions of the erased rows. Despite its name, this covers every table with personal data, not only holds.
+     */
     holds: list(varint<Position>()),
     /** The positions of the journal rows that contain copies of the erased rows. */
     changes: list(varint<Position>()),
@@ -60,7 +62,10 @@ export function withoutCustomer<Row extends Omit<PersonalRow, "position">>(
   return Object.fromEntries(kept) as Omit<Row, "customer" | "reference">;
 }
 
-/** An order's events are copies of rows of the journal. This erases the texts of those at the given positions. */
+/**
+ * Erases the personal texts of an order's events at the `erased` positions. Events are copies of journal rows, so they
+ * must be erased too.
+ */
 export function withErasedEvents<State extends Pick<OrderChanges, "events">>(
   state: State,
   erased: Pick<ReadonlySet<Position>, "has">,
@@ -74,12 +79,12 @@ export function withErasedEvents<State extends Pick<OrderChanges, "events">>(
   return { ...state, events };
 }
 
-/** Knows which changes may name a customer. */
+/** The part of the schema that tells which field of a change may name a customer. */
 export interface PersonalFields {
   personalField(change: AnyChange): string | undefined;
 }
 
-/** The row in the field that the description of a change or reply declares as `personal`. */
+/** Returns the row in `field` of a change or reply. That must be the field that its declaration names as `personal`. */
 export const personalRowAt = <Field extends string>(
   of: { readonly kind: string },
   field: Field,
@@ -90,7 +95,10 @@ export function personalRow(schema: PersonalFields, of: AnyChange): PersonalRow 
   return field === undefined ? undefined : personalRowAt(of, field);
 }
 
-/** Returns the journal row with the customer's texts erased from the personal rows at these positions. */
+/**
+ * Returns a copy of a journal row without the customer's name and references in the rows whose positions are in
+ * `erased`.
+ */
 export function journalWithout(
   schema: PersonalFields,
   row: JournalRow,

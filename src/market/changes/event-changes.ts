@@ -75,7 +75,7 @@ export const eventChanges = [
 
 const kinds = new Set(eventChanges.map(({ name }) => name));
 
-/** The events that the journal records. */
+/** Extracts the order events, such as fulfillments and refunds, from these journal rows. */
 export function eventsIn(journal: readonly JournalRow[]): readonly OrderEvent[] {
   const events: OrderEvent[] = [];
   for (const { position, at, entries } of journal)

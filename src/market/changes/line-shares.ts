@@ -1,7 +1,7 @@
 /**
- * Spreads discounts and taxes over an order's lines in integers. Products of two amounts exceed 2^53, and are computed
- * as BigInt. The back office uses this file too, so it must import no codec: codecs generate code, which the page's
- * Content Security Policy forbids.
+ * Spreads discounts and taxes over an order's lines, in integer arithmetic. Multiplying two amounts can exceed 2^53, so
+ * that is done with BigInt. The back office uses this file too, so it must import no codec: codecs generate code, which
+ * the page's Content Security Policy forbids.
  */
 import type { Adjustment } from "../tables/order-details.ts";
 import type { OrderRow } from "../tables/rows.ts";
@@ -40,7 +40,10 @@ interface LineAmounts {
   readonly share: number;
 }
 
-/** Returns each line's amounts. They exclude fees, and shipping with its discounts and taxes. */
+/**
+ * Returns what was paid for each line, with its discounts and taxes. Fees and shipping, and the discounts and taxes on
+ * shipping, are left out.
+ */
 export function lineAmounts({ lines, details }: PricedLines): readonly LineAmounts[] {
   const amountOf = (kind: Adjustment["kind"], line?: number): number =>
     chargedAmount(
@@ -63,7 +66,10 @@ export function lineAmounts({ lines, details }: PricedLines): readonly LineAmoun
 export const lineShares = (order: PricedLines): readonly number[] =>
   lineAmounts(order).map(({ share }) => share);
 
-/** Returns the amount paid for `quantity` of a line's `ordered` units, given that `before` units were already returned. */
+/**
+ * Returns the part of a line's payment (`share`) that falls on `quantity` of its `ordered` units, given that `before`
+ * units were already returned.
+ */
 export function shareOfUnits(share: number, ordered: number, before: number, quantity: number): number {
   const ofFirst = (units: number): number => Number((BigInt(share) * BigInt(units)) / BigInt(ordered));
   return ofFirst(before + quantity) - ofFirst(before);

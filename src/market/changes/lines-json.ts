@@ -1,6 +1,6 @@
 /**
- * Writes an order's lines as a JSON list. Building these texts is one of the largest costs of an order, in the store and
- * in the front-end. Most lines equal a line of an earlier order, so their texts are cached.
+ * Writes an order's lines as a JSON list. Building this JSON is one of the largest CPU costs of an order, in the store
+ * and in the front-end. Most lines equal a line of an earlier order, so each line's JSON is cached.
  */
 import { isPlainLine, type OrderLine } from "../tables/order-line.ts";
 
@@ -10,10 +10,16 @@ interface CachedLine extends OrderLine {
 
 /** The cache is direct-mapped: each line has one possible slot. With short names a full cache takes 2 MB. */
 const cacheSlotCount = 8_192;
-/** The distance between the slots of one item's quantities. It is odd, so that all slots are used. */
+/**
+ * Lines of one item whose quantities differ by 1 are this many cache slots apart. It is odd, so that all slots are
+ * used.
+ */
 const quantityStride = 1_031;
 
-/** `piecesOf` gives the JSON of one line in pieces, and must depend only on the line. */
+/**
+ * Creates a function that writes order lines as JSON, with its own cache. `piecesOf` returns one line's JSON in pieces,
+ * and must depend only on the line.
+ */
 export function linesJson(
   piecesOf: (line: OrderLine) => readonly string[],
 ): (lines: readonly OrderLine[]) => string {
@@ -30,7 +36,7 @@ export function linesJson(
       cached.name === name
     )
       return cached.text;
-    // A concatenated string would stay a tree of its pieces, which V8 walks at every use.
+    // `join` makes a flat string. With `+`, V8 would keep a tree of the pieces and walk it at every use.
     const text = piecesOf(line).join("");
     cache[slot] = { id, name, quantity, priceMinor, text };
     return text;

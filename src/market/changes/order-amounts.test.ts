@@ -24,7 +24,7 @@ function orderOf(prices: readonly number[], adjustments: readonly Adjustment[], 
   };
 }
 
-test("discounts and taxes are spread by value and largest remainder", () => {
+test("discounts and taxes are spread over an order's lines in proportion to their value, rounded by largest remainder", () => {
   const cases: readonly [prices: number[], Adjustment[], shares: number[], paid: number][] = [
     [[150, 60], [discount(42)], [120, 48], 168],
     [[10, 10, 10], [discount(2)], [9, 9, 10], 28],
@@ -54,7 +54,7 @@ test("discounts and taxes are spread by value and largest remainder", () => {
   }
 });
 
-test("refunds for single returned units add up to the amount paid for the line", () => {
+test("the refunds for returning a line one unit at a time add up exactly to the amount paid for it", () => {
   const order = orderOf([40], [discount(20)], 3);
   const lines = [{ line: 0, id, quantity: 1 }];
   const returns: ReturnRow[] = [];
@@ -65,13 +65,13 @@ test("refunds for single returned units add up to the amount paid for the line",
   assert.equal(refundableAmount({ order, returns }), 0);
 });
 
-test("a return refunds no more than earlier refunds have left", () => {
+test("the default refund for a return is capped at the amount that has not been refunded yet", () => {
   const order = orderOf([25], []);
   const events = [{ ...when, kind: "order-refunded", order: order.number, refundMinor: 20 }] as const;
   assert.equal(defaultRefund({ order, events }, [{ line: 0, quantity: 1 }]), 5);
 });
 
-test("adjustments must name existing lines and leave a total in range", () => {
+test("an order's adjustments are rejected if they name an unknown line, or make the total negative or too large", () => {
   const order = orderOf([25], []);
   assert.equal(adjustmentsProblem(order, [discount(25)]), undefined);
   assert.equal(adjustmentsProblem(order, [discount(26)]), "negative-total");

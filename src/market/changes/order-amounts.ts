@@ -1,4 +1,7 @@
-/** What was paid for an order, and what is refunded. The refunds of any sequence of returns add up exactly. */
+/**
+ * Computes what was paid for an order and what is refunded. The refunds of any sequence of returns add up exactly to
+ * the amount paid for the returned lines.
+ */
 import { present } from "../../lib/assert.ts";
 import type { Adjustment } from "../tables/order-details.ts";
 import type { LineQuantities, OrderEvent, RefundTarget } from "../tables/order-events.ts";
@@ -7,7 +10,9 @@ import { chargedAmount, lineShares, shareOfUnits, sum } from "./line-shares.ts";
 
 type PricedOrder = Pick<OrderRow, "lines" | "totalMinor" | "details">;
 
-/** What the buyer has paid. */
+/**
+ * Returns what the buyer has paid: the price of the lines plus all adjustments, such as shipping, taxes and discounts.
+ */
 export const grandTotal = ({ totalMinor, details }: PricedOrder): number =>
   totalMinor + chargedAmount(details?.adjustments);
 
@@ -45,7 +50,10 @@ export interface RefundStep extends RefundTarget, Pick<ReturnRow, "position" | "
 
 const totalOf = (steps: readonly RefundStep[]): number => sum(steps.map(({ refundMinor }) => refundMinor));
 
-/** The order's refunds and reversals, oldest first. A cancellation refunds all that is left at its time. */
+/**
+ * Returns an order's refunds and reversals of refunds, oldest first. A cancellation counts as a refund of everything
+ * not refunded before it.
+ */
 export function refundSteps({
   order,
   returns = [],

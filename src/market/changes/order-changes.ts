@@ -12,7 +12,7 @@ import { change, changesIn } from "./change.ts";
 import { lineOfUnits, orderUnits, remainingCommittedParts } from "./order-units.ts";
 import { returnForApi } from "./shown-order.ts";
 
-/** The units of each line that the buyer still has. */
+/** Returns, for each line of an order, how many units have not been returned. */
 export function remainingUnits(
   { lines }: Pick<OrderRow, "lines">,
   { returns = [] }: Pick<OrderChanges, "returns">,
@@ -54,7 +54,7 @@ export function withLaterChanges(
   };
 }
 
-/** Returns the changes up to a position, or all changes if the position is undefined. */
+/** Returns an order's cancellation, returns and events up to the position `asOf`, or all of them if it is undefined. */
 export function changesAsOf(changes: OrderChanges, asOf: Position | undefined): OrderChanges {
   const { cancellation, returns, events } = changes;
   const isLater = (row: Positioned | undefined): boolean =>
@@ -67,14 +67,14 @@ export function changesAsOf(changes: OrderChanges, asOf: Position | undefined): 
   });
 }
 
-/** The returns of units that the journal records. */
+/** Extracts the returns of units from these journal rows. */
 export function returnsIn(journal: readonly JournalRow[]): readonly ReturnRow[] {
   return changesIn(journal, unitsReturned).map(([{ kind: _, ...returned }, { position, at }]) => {
     return { ...returned, position, at };
   });
 }
 
-/** The units of each line that the buyer still has, with their components and locations. */
+/** Returns an order's lines reduced to the units that have not been returned, with their components and locations. */
 export function remainingLines(
   order: OrderRow,
   changes: Pick<OrderChanges, "returns" | "events">,
@@ -85,7 +85,9 @@ export function remainingLines(
   );
 }
 
-/** `sign`: 1 if the trade takes place, -1 if it is reversed. */
+/**
+ * Returns the stock movements for an order's lines. `sign` is 1 when the order is placed, and -1 when it is cancelled.
+ */
 function tradeMovements(
   { side }: OrderRow,
   lines: readonly OrderLine[],
@@ -106,7 +108,7 @@ export function returnedMovements(
   );
 }
 
-/** The order is shown as it was placed. */
+/** The change for a new order. The feed shows the order as it was placed, without later changes. */
 export const orderPlaced = change({
   kind: "order-placed",
   code: 7,
@@ -121,7 +123,7 @@ export const orderPlaced = change({
   },
 });
 
-/** A cancellation gives back only the units that were not returned before. */
+/** The change for a cancelled order. Its stock movements cover only the units that were not returned before. */
 export const orderCancelled = change({
   kind: "order-cancelled",
   code: 8,

@@ -39,7 +39,7 @@ const giveBack = (at: number, fulfilled?: true): ReturnRow => ({
   lines: [{ ...unit, ...(fulfilled && { fulfilled }) }],
 });
 
-test("shipping, undoing a shipment and returning each affect the units of the correct location", () => {
+test("for a line taken from two locations, shipments, undone shipments and returns each affect the correct location's unit", () => {
   const cases: readonly [
     Omit<OrderHistory, "order">,
     state: string | undefined,

@@ -1,13 +1,13 @@
 /**
- * Which units of an order are shipped, and which the buyer still has. A line's units are numbered, because they may
- * come from different locations. A fulfilment takes the lowest unshipped units, first those that are booked at its
- * location. A return takes the highest of the shipped or unshipped units.
+ * Tracks which units of an order are shipped, unshipped or returned. A line's units are numbered, because they may come
+ * from different locations. A fulfillment takes the lowest-numbered unshipped units, preferring those that are booked
+ * at its location. A return takes the highest-numbered shipped or unshipped units.
  */
 import { present } from "../../lib/assert.ts";
 import { joinLines, type LinePart, type OrderLine, partsOf, sliceLine } from "../tables/order-line.ts";
 import type { OrderHistory, OrderRow } from "../tables/rows.ts";
 
-/** The units from `start` up to just before `end`. */
+/** The units of a line with the numbers [`start`, `end`). */
 interface UnitRange {
   readonly start: number;
   readonly end: number;
@@ -17,7 +17,10 @@ interface UnitRange {
 
 type Ranges = readonly UnitRange[];
 
-/** Both lists ascend, and leave out returned units. A line that does not ship has only unfulfilled units. */
+/**
+ * The unshipped and the shipped units of one line, each as ascending ranges without returned units. A line that needs
+ * no shipping has only unfulfilled units.
+ */
 export interface LineUnits {
   unfulfilled: Ranges;
   fulfilled: Ranges;
@@ -45,7 +48,10 @@ export function splitUnits(ranges: Ranges, count: number): readonly [low: Ranges
 const mergeRanges = (first: Ranges, second: Ranges): Ranges =>
   [...first, ...second].sort((a, b) => a.start - b.start);
 
-/** The line's units whose shipped parts are all booked at the location. The range is empty if there are none. */
+/**
+ * Returns the range of a line's units for which everything that needs shipping, including components, is booked at
+ * `location`. The range may be empty.
+ */
 function unitsBookedAt(order: OrderRow, line: number, location: string): UnitRange {
   const whole = present(order.lines[line], "a line of the order");
   const items = order.details?.shipping?.find((each) => each.line === line)?.items;
@@ -101,7 +107,10 @@ function removeReturnedUnits(units: LineUnits, quantity: number, isFulfilled = f
   units.hasShippedReturns ||= isFulfilled;
 }
 
-/** The units of each line, before any cancellation. */
+/**
+ * Replays an order's fulfillments and returns, to find each line's shipped and unshipped units. A cancellation is
+ * ignored.
+ */
 export function orderUnits({
   order,
   returns = [],
@@ -133,7 +142,7 @@ export function lineOfUnits(order: OrderRow, line: number, ranges: Ranges): Orde
   return joinLines(ranges.map(({ start, end }) => sliceLine(whole, start, end)))[0] ?? sliceLine(whole, 0, 0);
 }
 
-/** Returns the stock that stays committed to these units until they are shipped. */
+/** Returns the items, quantities and locations that are committed to these units of a line until they are shipped. */
 export function committedParts(order: OrderRow, line: number, ranges: Ranges): readonly LinePart[] {
   const items = order.details?.shipping?.find((each) => each.line === line)?.items;
   if (items === undefined || ranges.length === 0) return [];

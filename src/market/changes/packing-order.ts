@@ -1,4 +1,7 @@
-/** An order as packers see it. Its fields are listed one by one, so that packers never see an amount of money. */
+/**
+ * Builds the view of an order for warehouse staff. Its fields are listed one by one, so that this view never includes
+ * an amount of money.
+ */
 import { defaultLocation } from "../items/item-stock.ts";
 import type { OrderHistory } from "../tables/rows.ts";
 import { metadataForApi } from "../values/metadata.ts";
@@ -8,8 +11,8 @@ import { committedParts, fulfillmentOf, orderUnits } from "./order-units.ts";
 import { currentMetadata, fulfillmentsForApi, lineUnitsForApi } from "./shown-order.ts";
 
 /**
- * Whether the buyer has got the whole payment back. This is false for a free order, and for a free gift whose order was
- * otherwise exchanged.
+ * Whether the buyer has got the whole payment back. It is false for an order that cost nothing, and for an exchanged
+ * order of which only a free gift is left to ship.
  */
 export function isFullyRefunded(history: OrderHistory): boolean {
   const { order, returns = [] } = history;

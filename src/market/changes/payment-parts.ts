@@ -5,7 +5,7 @@
 import type { Adjustment } from "../tables/order-details.ts";
 import { chargedAmount, lineAmounts, type PricedLines, splitByWeight, sum } from "./line-shares.ts";
 
-/** Taxes are the same if they agree in both fields. */
+/** Identifies a tax. Two taxes are the same if both fields are equal. */
 export interface TaxName {
   readonly label?: string;
   readonly included: boolean;
@@ -27,7 +27,7 @@ const groupTaxes = (adjustments: readonly Adjustment[]): readonly (readonly Adju
 const amountOf = (adjustments: readonly Adjustment[]): number =>
   sum(adjustments.map(({ amountMinor }) => amountMinor));
 
-/** The sum of each tax of an order. */
+/** Returns the total of each distinct tax of an order. */
 export const taxesOf = ({ details }: Pick<PricedLines, "details">): readonly Tax[] =>
   groupTaxes(details?.adjustments ?? []).map((group) => ({
     ...(group[0]?.label !== undefined && { label: group[0].label }),
@@ -45,7 +45,10 @@ export interface PaymentPart {
   taxes: number[];
 }
 
-/** Returns the lines, then the shipping, then the fees. Their `paid` adds up to the order's grand total. */
+/**
+ * Splits an order's payment into one part per line, then one for shipping and one for fees. Their `paid` amounts add up
+ * to the order's grand total.
+ */
 export function paymentParts(order: PricedLines): readonly PaymentPart[] {
   const adjustments = order.details?.adjustments ?? [];
   const chargedAs = (kind: Adjustment["kind"], of?: "shipping"): number =>
@@ -69,7 +72,8 @@ export function paymentParts(order: PricedLines): readonly PaymentPart[] {
   const includedWeights =
     [paidOf(lines), paidOf(parts)].find((weights) => sum(weights) > 0) ??
     order.lines.map(({ quantity }) => quantity);
-  // Each tax is spread over the amounts that earlier taxes left, so that the totals per tax and per line are both exact.
+  // Each order-wide tax is spread over what earlier taxes have left of each line's tax share, so that the totals per
+  // tax and per line are both exact.
   let unlabelled = amounts.map(({ orderTax }) => orderTax);
   for (const group of groupTaxes(adjustments)) {
     const byPart = Map.groupBy(group, ({ line, of }) => (of === undefined ? line : lines.length));
@@ -91,7 +95,10 @@ function newPart(kind: PaymentPart["kind"], paid: number, discount: number): Pay
 
 export const paidOf = (parts: readonly PaymentPart[]): readonly number[] => parts.map(({ paid }) => paid);
 
-/** Deducts a discount that exceeds its lines from one group of parts after another. */
+/**
+ * Deducts the part of a discount that exceeds the price of its lines. It is taken from the first group of payment
+ * parts, then from the next, and so on.
+ */
 function deductDiscount(amount: number, groups: readonly (readonly PaymentPart[])[]): void {
   let left = amount;
   for (const parts of groups) {

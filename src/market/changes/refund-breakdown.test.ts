@@ -46,7 +46,7 @@ const twoRates = orderOf(
   [shipping, tax("A", 400, { line: 0 }), tax("B", 100, { line: 1 }), tax("A", 100, { of: "shipping" })],
 );
 
-test("a refund includes the taxes of the refunded parts", () => {
+test("a refund's breakdown includes the taxes of the lines or the shipping that it refunds", () => {
   assertBreakdowns(
     twoRates,
     [refund(510), "400 0 50 0 A=50 B=10"],
@@ -58,7 +58,7 @@ test("a refund includes the taxes of the refunded parts", () => {
   );
 });
 
-test("a refund that replaces a return's reversed refund is attributed to the returned units", () => {
+test("after a return's refund is reversed, the next refund is attributed to the returned units", () => {
   assertBreakdowns(
     twoRates,
     [returned(1, 1650), "1000 0 500 0 A=100 B=50"],
@@ -68,7 +68,7 @@ test("a refund that replaces a return's reversed refund is attributed to the ret
   );
 });
 
-test("taxes of the whole order are spread over its lines, and halves are rounded up", () => {
+test("order-wide taxes are refunded in proportion to the returned lines, rounding halves up", () => {
   const order = orderOf([300, 100], [shipping, tax("A", 7), tax("B", 5), tax("C", 100, { included: true })]);
   assertBreakdowns(
     order,
@@ -82,7 +82,7 @@ test("taxes of the whole order are spread over its lines, and halves are rounded
   );
 });
 
-test("a discount that exceeds the goods belongs to the shipping, and so does an included tax", () => {
+test("a discount larger than the price of the goods is attributed to shipping, and so is an included tax", () => {
   assertBreakdowns(
     orderOf([100], [shipping, { kind: "discount", amountMinor: -300 }, tax("C", 64, { included: true })]),
     [returned(0, 0), "100 -100 0 0"],
@@ -123,7 +123,7 @@ function stepsOf(paid: number, wishes: readonly Wish[]): readonly Step[] {
   return [...steps, { kind: "cancellation", refundId: wishes.length, refundMinor: left() }];
 }
 
-test("parts add up to their refund, no tax is refunded twice, and all refunds add up to the payment", () => {
+test("for random orders and refunds, each breakdown adds up to its refund, and all breakdowns add up to the payment", () => {
   const check = (prices: number[], adjustments: Adjustment[], wishes: Wish[]): void => {
     const paid = 2 * sum(prices) + chargedAmount(adjustments);
     fc.pre(

@@ -1,6 +1,7 @@
 /**
- * Says what each refund gives back: goods, discount, shipping, fees and each tax. Breakdowns are derived from the order's
- * history and never stored, so orders of every version have them. Each depends only on the steps before it.
+ * Breaks each refund down into goods, discount, shipping, fees and each tax. Breakdowns are computed from the order's
+ * history and never stored, so orders from older releases have them too. A refund's breakdown depends only on the
+ * refunds and reversals before it.
  *
  * Shops file their taxes with these results, so the arithmetic must not change. The back office uses this file, so it
  * must import no codec.
@@ -10,7 +11,10 @@ import { lineShares, type PricedLines, shareOfUnits, splitByWeight, sum } from "
 import type { RefundStep } from "./order-amounts.ts";
 import { type PaymentPart, paidOf, paymentParts, type Tax, taxesOf } from "./payment-parts.ts";
 
-/** The amounts add up to the refund, without the included taxes. The discount is negative. A reversal has opposite signs. */
+/**
+ * What one refund consists of. The amounts add up to the refund, not counting taxes that are included in prices. The
+ * discount is negative. For a reversal all signs are flipped.
+ */
 export interface Breakdown {
   readonly goodsMinor: number;
   readonly discountMinor: number;
@@ -21,12 +25,15 @@ export interface Breakdown {
 
 type Step = Pick<RefundStep, "kind" | "refundId" | "refundMinor" | "lines" | "of" | "line">;
 
-/** What a refund has taken from a part of the payment. */
+/** The amounts that one refund has taken from one part of the payment (a line, the shipping or the fees). */
 interface Portion extends PaymentPart {
   readonly from: PaymentPart;
 }
 
-/** The maximum that a refund takes from each preferred part of the payment, before it takes from other parts. */
+/**
+ * For each part of the payment that a refund prefers, the maximum that it takes from there before turning to other
+ * parts.
+ */
 type Limits = ReadonlyMap<PaymentPart, number>;
 
 /** Adds a breakdown to each refund step of an order. The list of steps must be complete and in order. */
@@ -55,7 +62,7 @@ function breakdownOf(portions: readonly Portion[], taxes: readonly Tax[]): Break
   };
 }
 
-/** Deducts each of `amounts` from the part, after applying `scale` to it. */
+/** Subtracts `amounts`, each passed through `scale`, from the payment part `from`. Returns what was subtracted. */
 function deduct(from: PaymentPart, amounts: PaymentPart, scale: (amount: number) => number): Portion {
   const [paid, discount, taxes] = [scale(amounts.paid), scale(amounts.discount), amounts.taxes.map(scale)];
   from.paid -= paid;
@@ -72,7 +79,7 @@ function takeFraction(part: PaymentPart, numerator: number, denominator: number)
 
 const unlimited = (parts: readonly PaymentPart[]): Limits => new Map(parts.map((part) => [part, part.paid]));
 
-/** What the refunds so far have left of each part of a payment. */
+/** Tracks how much of each part of a payment (lines, shipping and fees) has not been refunded yet. */
 class Balance {
   readonly #order: PricedLines;
   readonly #parts: readonly PaymentPart[];
@@ -83,7 +90,10 @@ class Balance {
   readonly #portions = new Map<number, readonly Portion[]>();
   /** What was paid for the units of each return, keyed by its refund's id. */
   readonly #returnValues = new Map<number, Limits>();
-  /** What was paid for returned units whose refund was reversed. A corrected refund takes this first. */
+  /**
+   * What was paid for returned units whose refund was then reversed. The next refund is attributed to these amounts
+   * first.
+   */
   readonly #owed = new Map<PaymentPart, number>();
 
   constructor(order: PricedLines) {
@@ -135,7 +145,10 @@ class Balance {
     this.#owed.set(part, Math.max(0, (this.#owed.get(part) ?? 0) + amount));
   }
 
-  /** Takes the amount from one group of parts after another, and proportionally within each group. */
+  /**
+   * Deducts a refund from the `preferred` payment parts first, then from shipping, fees and goods. Within each group it
+   * is split proportionally.
+   */
   #take(amount: number, preferred: readonly Limits[]): Portion[] {
     const portions: Portion[] = [];
     let left = amount;

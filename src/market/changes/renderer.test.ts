@@ -7,7 +7,7 @@ import type { OrderRow } from "../tables/rows.ts";
 import { decimal } from "../values/money.ts";
 import { createRenderer } from "./renderer.ts";
 
-test("a decimal is exact and has no trailing zeros", () => {
+test("an amount in minor units is formatted as an exact decimal without trailing zeros", () => {
   const cases = [
     [1799, 2, "17.99"],
     [1500, 2, "15"],
@@ -21,7 +21,7 @@ test("a decimal is exact and has no trailing zeros", () => {
   for (const [minor, decimals, text] of cases) assert.equal(decimal(minor, decimals), text);
 });
 
-test("a decimal can be converted back to the amount", () => {
+test("any amount formatted as a decimal converts back to the same number of minor units", () => {
   fc.assert(
     fc.property(fc.maxSafeNat(), fc.integer({ min: 0, max: 4 }), (minor, decimals) => {
       const [whole, fraction = ""] = decimal(minor, decimals).split(".");
@@ -82,7 +82,7 @@ test("a cancelled order shows its status and cancellation time, but the reply to
   assert.deepEqual([placed.status, "cancelledAt" in placed], ["filled", false]);
 });
 
-test("every name can be read back from an item's JSON", () => {
+test("an item's name survives rendering as JSON and parsing, whatever characters it has", () => {
   const item = { id: itemId(1), priceMinor: 1, quantity: 1, volume: 0, supplied: 1, changed: position(1) };
   fc.assert(
     fc.property(fc.string({ unit: anyCharacter }), (name) => {

@@ -1,6 +1,6 @@
 /**
- * Renders items and orders as the API's JSON. The JSON is built by hand, because it is needed for every order, and
- * because the fields and their order are the API's, not those of our rows.
+ * Renders items and orders as the API's JSON. The JSON is built by hand, because this runs for every order, and because
+ * the API's fields and their sequence differ from those of the stored rows.
  */
 import { currencyDecimals } from "../definition/currency.ts";
 import { withInheritedTerms } from "../items/bundle-terms.ts";
@@ -24,11 +24,11 @@ export interface Renderer {
   readonly currency: string;
   /** The number of decimal places of the currency. */
   readonly digits: number;
-  /** The value of `data` for an order that was placed. */
+  /** Returns the JSON for the `data` field of the response to a new order. */
   placed(order: OrderRow, secret?: string, current?: Partial<OrderState>): string;
-  /** The value of `data` for an order that was looked up or cancelled. */
+  /** Returns the JSON for the `data` field of the response to an order's look-up or cancellation. */
   order(state: OrderState): string;
-  /** The value of `data` for an item. */
+  /** Returns the JSON for the `data` field of a response with an item. */
   item(item: ItemRow): string;
   /** Renders the fields that orders and holds share, as JSON without braces. */
   purchase(purchase: Purchase): string;
@@ -42,13 +42,16 @@ function quoteJson(text: string): string {
   return plainText.test(text) ? `"${text}"` : JSON.stringify(text);
 }
 
-/** The object's fields as JSON, each after a comma. */
+/** Serialises an object's properties with a leading comma and without braces, for appending to another JSON object. */
 function trailingJsonFields(fields: object): string {
   const text = JSON.stringify(fields).slice(1, -1);
   return text === "" ? "" : `,${text}`;
 }
 
-/** Omits `countedSince`, which is internal. */
+/**
+ * Converts an item's terms of sale to the API's form: dates become ISO strings, and the internal `countedSince` is
+ * omitted.
+ */
 export function termsForApi({ countedSince: _, ...terms }: StoredTerms = {}): object {
   const shown = Object.entries(terms).map(([name, value]) => [
     name,
@@ -65,7 +68,10 @@ function visibleUses<Use extends { readonly hidden?: true }>(
   return visible?.length === 0 ? undefined : visible;
 }
 
-/** The fields that only some items have. Those that are undefined are left out. */
+/**
+ * Returns an item's optional JSON fields, such as its limits, components and locations. Those that are undefined are
+ * not serialised.
+ */
 function itemDetails(item: ItemRow, audience: Audience): object {
   const { product, uses, hasNoStock } = item.links ?? {};
   const showsShelf =

@@ -14,8 +14,8 @@ export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
   (eventsOfKind(history, "order-changed").at(-1)?.texts ?? history.order.details)?.metadata;
 
 /**
- * Returns the customer whose erasure removes the current metadata. An erasure may process the order before its last
- * metadata change.
+ * Returns the customer whose erasure removes the order's current metadata. During an erasure, the order may already
+ * have lost its customer while its last metadata change still has one.
  */
 export const metadataOwner = (history: OrderHistory): string | undefined =>
   history.order.customer ?? eventsOfKind(history, "order-changed").at(-1)?.texts.customer;
@@ -49,7 +49,10 @@ export function refundForApi({ refundMinor, texts, of, line }: RecordedEvent<"or
   return { refundMinor, reference: texts?.reference, of, line };
 }
 
-/** The fields that refunds of all kinds have, grouped by kind. */
+/**
+ * Returns the id, amount and breakdown of each refund, grouped by whether it belongs to a return, to a cancellation or
+ * to neither.
+ */
 function refundsForApi(history: OrderHistory) {
   const all = refundSteps(history);
   if (all.length === 0) return {};
@@ -79,7 +82,10 @@ export function fulfillmentsForApi(history: OrderHistory): readonly object[] | u
   }));
 }
 
-/** Returns the optional JSON fields of each line. */
+/**
+ * Returns, for each order line that needs shipping, its numbers of unfulfilled and fulfilled units. Other lines get an
+ * empty object.
+ */
 export function lineUnitsForApi(history: OrderHistory): readonly object[] {
   const shipping = new Set(history.order.details?.shipping?.map(({ line }) => line));
   return orderUnits(history).map(({ unfulfilled, fulfilled }, line) =>

@@ -1,10 +1,10 @@
 /**
  * Applies one committed log entry to the market.
  *
- * Every replica runs this over the same entries and must reach the same state. So the result depends only on the
- * entry and the market: no clock, no random numbers, no I/O. The caller reads the stored answers and orders that
- * the entry refers to beforehand and passes them in. A refusal is an ordinary reply. Only a broken invariant
- * throws, because a replica that has diverged must stop.
+ * Every replica runs this over the same entries and must reach the same state. So the result depends only on the entry
+ * and the market: no clock, no random numbers, no I/O. Before the call, the caller loads the stored replies and orders
+ * that the entry refers to, and passes them in. A refusal is an ordinary reply. Only a broken invariant throws, because
+ * a replica that has diverged must stop.
  */
 
 import { assert, present } from "../../lib/assert.ts";
@@ -57,8 +57,8 @@ export interface ApplyResult<Reply = AnyReply> {
 }
 
 /**
- * Apply every command of `batch` in order. Each command sees the changes of those before it. Changes `market` in
- * place; if this throws, the market must not be used again.
+ * Applies every command of `batch` in order. Each command sees the changes of those before it. It changes `market` in
+ * place; if it throws, the market must not be used again.
  */
 export function applyBatch(schema: Schema, market: Market, batch: Batch, stored: StoredRows): ApplyResult {
   const transaction = beginTransaction(market, batch.at, stored);
@@ -157,8 +157,8 @@ function hasRows({ market: { position }, orders, journal }: Transaction): boolea
 }
 
 /**
- * Records who sent the command. The record's note is erased with the customer of `order`, or with the customer that the
- * command names.
+ * Records in the journal who sent the command. The sender's note is linked to a customer, so that erasing that customer
+ * removes it: the customer of `order`, or else the one that the command names.
  */
 function recordActor(
   transaction: Transaction,
@@ -184,8 +184,8 @@ function recordActor(
 }
 
 /**
- * If the journal's last row records only this same actor, the current command reuses that row's list of changes. The
- * store then copies and serialises the list once for all orders of a batch.
+ * If the journal's last row has nothing but this same API key as its actor, adds a row that shares its list of changes,
+ * and returns true. The store then copies and serialises that list only once for all orders of a batch.
  */
 function repeatActor({ market, at, journal }: Transaction, key: NonNullable<Actor["key"]>): boolean {
   const { entries = [] } = journal.at(-1) ?? {};

@@ -37,7 +37,7 @@ test("a market bootstrapped by several commands has the items of the definition,
   assert.deepEqual(validateDefinition(shop.market.definition), []);
 });
 
-test("items that the market already has, or that would leave a gap, are ignored", () => {
+test("a bootstrap command is ignored if its items already exist, or if earlier items are still missing", () => {
   const shop = new Shop();
   shop.runOne(command());
   const counts = [6, 3, 3, 0, 6, 6, 7].map((there) => {
@@ -47,7 +47,7 @@ test("items that the market already has, or that would leave a gap, are ignored"
   assert.deepEqual(counts, [3, 6, 6, 6, 7, 7, 7]);
 });
 
-test("a state saved during the bootstrap says that more items will follow", () => {
+test("a market restored from a state saved during its bootstrap is still incomplete, and can finish the bootstrap", () => {
   const shop = new Shop();
   shop.runOne(command());
   const restored = restoreMarket(marketState(shop.market));
@@ -58,7 +58,7 @@ test("a state saved during the bootstrap says that more items will follow", () =
   assert.ok(isBootstrapped(restored));
 });
 
-test("a small definition needs a single command", () => {
+test("a market with few items is bootstrapped by a single command, and then takes orders", () => {
   assert.deepEqual(bootstrapCommand(latestRules, large, undefined), {
     kind: "found",
     rules: latestRules,

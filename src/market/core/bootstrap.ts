@@ -11,8 +11,8 @@ import type { KernelCommand } from "./kernel-commands.ts";
 export type BootstrapCommand = Extract<KernelCommand, { readonly kind: "found" | "found-items" }>;
 
 /**
- * The next bootstrap command when the market has `existingItems` items; `undefined` for the first command of the
- * log.
+ * Returns the next bootstrap command for a market that has `existingItems` items. Pass `undefined` for the first
+ * command of the log.
  */
 export function bootstrapCommand(
   rules: number,

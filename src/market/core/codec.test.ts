@@ -42,7 +42,7 @@ function throughBytes<T>(
   return copy;
 }
 
-/** Decode the bytes. Returns whether they were refused with a `DecodeError`; any other error fails the test. */
+/** Calls `decode`, and returns whether it threw a `DecodeError`. Any other error fails the test. */
 function refused(decode: () => unknown): boolean {
   try {
     decode();
@@ -159,7 +159,7 @@ test("decoding random bytes throws nothing but DecodeError", () => {
   );
 });
 
-test("an entry with flipped bits is refused, or a market can apply it", () => {
+test("a log entry with a flipped bit either fails to decode or can be applied without throwing", () => {
   fc.assert(
     fc.property(commands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
       const bytes = encodeBatch(at, list.map(encodeCommand));
@@ -189,24 +189,24 @@ test("decoding damaged or truncated replies throws nothing but DecodeError", () 
 const tick = [6];
 for (const [what, bytes] of [
   ["no bytes", []],
-  ["another version", [3, 0, 0]],
+  ["an unknown format version", [3, 0, 0]],
   ["an unknown command", [2, 0, 1, 99]],
-  ["a byte too many", [2, 0, 1, ...tick, 0]],
-  ["a command too few", [2, 0, 2, ...tick]],
+  ["an extra byte", [2, 0, 1, ...tick, 0]],
+  ["a missing command", [2, 0, 2, ...tick]],
   ["more commands than bytes", [2, 0, 200, 1, ...tick]],
   ["an order without lines", [2, 0, 1, 1, 0, 0, 0, 2, 0]],
   ["a quantity of 0", [2, 0, 1, 1, 0, 1, 1, 1, 0, 0, 2, 0]],
-  ["two lines in an order of one", [2, 0, 1, 1, 0, 2, 1, 1, 1, 1, 1, 1, 0, 2, 0]],
+  ["two lines in a single-line order", [2, 0, 1, 1, 0, 2, 1, 1, 1, 1, 1, 1, 0, 2, 0]],
   ["unknown flags of an order", [2, 0, 1, 1, 16, 1, 1, 1, 1, 0, 2, 0]],
   ["unknown flags of a change", [2, 0, 1, 7, 65, 1, 0, 2, 0]],
-  ["the sign of nothing", [2, 0, 1, 7, 9, 1, 0, 2, 0]],
-  ["a change by minus nothing", [2, 0, 1, 7, 13, 1, 0, 0, 2, 0]],
+  ["a sign but no stock change", [2, 0, 1, 7, 9, 1, 0, 2, 0]],
+  ["a stock change of minus zero", [2, 0, 1, 7, 13, 1, 0, 0, 2, 0]],
   ["a title with a control character", [2, 0, 1, 7, 17, 1, 1, 7, 0, 2, 0]],
   ["an unknown kind of request id", [2, 0, 1, 1, 0, 1, 1, 1, 1, 9, 2, 0]],
-  ["an open sequence that is not below", [2, 0, 1, 5, 2, 3, 1, 3]],
+  ["an open sequence at the acknowledged bound", [2, 0, 1, 5, 2, 3, 1, 3]],
   ["open sequences that do not ascend", [2, 0, 1, 5, 2, 9, 2, 3, 3]],
 ] as const) {
-  test(`an entry with ${what} is refused`, () => {
+  test(`decoding a log entry with ${what} throws DecodeError`, () => {
     assert.ok(refused(() => decodeBatch(Uint8Array.from(bytes))));
   });
 }
@@ -227,17 +227,17 @@ for (const [what, command] of [
     { kind: "add-item", id: underKey(1), item: { name: "K", priceMinor: 1e12 + 1, quantity: 0 } },
   ],
 ] as const) {
-  test(`a command with ${what} is refused`, () => {
+  test(`decoding a command with ${what} throws DecodeError`, () => {
     assert.ok(refused(() => decodeCommand(encodeCommand(command))));
   });
 }
 
-test("names of 128 code points outside the Basic Multilingual Plane are within the limit", () => {
+test("an item name of 128 emoji decodes, because the length limit counts code points", () => {
   const command = order(inSession(0), "buy", named("😀".repeat(128), 1));
   assert.deepEqual(decodeCommand(encodeCommand(command)), command);
 });
 
-test("names in the log are accepted even if they break the rules for new names", () => {
+test("decoding accepts item names that would be rejected as new names, so that old logs stay readable", () => {
   // A later version of Unicode may compose characters that an earlier one did not.
   const item = { name: "A\u0308pfel ", title: "fo\u200bx", topic: "..", priceMinor: 1, quantity: 1 };
   for (const command of [
@@ -248,7 +248,7 @@ test("names in the log are accepted even if they break the rules for new names",
     assert.deepEqual(decodeCommand(encodeCommand(command)), command);
 });
 
-test("an answer cannot contain a replayed reply, so the nesting is bounded", () => {
+test("decoding rejects a replayed reply that contains another replayed reply", () => {
   const shop = openShop();
   const command = order(underKey(1), "buy", named("Nix", 1));
   shop.runOne(command);
@@ -261,7 +261,7 @@ test("an answer cannot contain a replayed reply, so the nesting is bounded", () 
   assert.ok(refused(() => decodeReply(bytes)));
 });
 
-test("the body's hash depends on everything but the id", () => {
+test("a command's body hash changes with every field except the request id", () => {
   const command = order(inSession(0), "buy", named("Lamp", 1));
   assert.ok(equalHash(schema.bodyHash(command), schema.bodyHash({ ...command, id: underKey(5) })));
   const others = [

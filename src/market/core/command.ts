@@ -1,6 +1,6 @@
 /**
- * The description of a command. Every change of the market is one command, at one position of a totally ordered log.
- * The description determines the command's type, its encoding, and how every reader of the log treats it.
+ * `command()` declares a kind of command. Every change of the market is one command, at one position of a totally
+ * ordered log. The declaration determines the command's type, its encoding, and how every reader of the log treats it.
  */
 
 import {
@@ -32,22 +32,31 @@ export interface AnyCommand {
 }
 
 /**
- * `client`: a front-end submits it with a request id, and a repeated request gets the first answer. `frontend`: it has no
- * id, so repeating it must do no harm. `leader`: only the leader proposes it.
+ * Who submits a command.
+ * - `client`: a front-end, with a request id. A repeated request gets the stored reply.
+ * - `frontend`: a front-end, without a request id. Repeating the command must do no harm.
+ * - `leader`: only the leader.
  */
 type Sender = "client" | "frontend" | "leader";
 
 type WithoutPosition<Reply> = Reply extends unknown ? Omit<Reply, "position"> : never;
 
 interface Behaviour<C, Replies, Refusals, Changes> {
-  /** The version of the rules that introduced the command. The command enters the log only once the market has adopted it. */
+  /**
+   * The rules version that introduced the command. The command may enter the log only after the market has adopted that
+   * version.
+   */
   readonly since: number | { of(command: C): number }["of"];
-  /** The stored rows that `decide` reads. */
+  /** Returns which orders and journal rows must be loaded from the store before `decide` runs. */
   loads(command: C): Loads;
-  /** Adds to the write set the items that the command may change, and the effects that later commands must expect. */
+  /**
+   * Adds to the write set the items that the command may change. It also notes effects that make the write sets of
+   * later commands uncertain, such as renames.
+   */
   affects(command: C, writeSet: WriteSet): void;
   /**
-   * The items whose invalidation the front-end acknowledges in advance (docs/design/caches.md). Define it only for a
+   * The items that the submitting front-end stops serving from its cache before it sends the command, so that the
+   * leader need not wait for it to acknowledge their invalidation (docs/design/caches.md). Define this only for a
    * command that names all the items it usually changes.
    */
   claims?(command: C): readonly ItemReference[];
@@ -74,22 +83,25 @@ interface Description<Kind, From, Body, Later, C> {
   /** The first byte of the command's encoding. */
   readonly code: number;
   readonly from: From;
-  /** The fields of the request. Their hash tells whether two requests with the same id are the same request. */
+  /** The fields of the request. Their hash tells a retry from a different request that reuses the same request id. */
   readonly body: Body;
   /** A second encoding, for fields that are added after a release if `body` has no flag for them (see `extendedMember` in codec.ts). */
   readonly later?: { readonly code: number; readonly body: Later };
   /** Validates the fields in combination. Decoding fails if this returns a message. */
   problem?(command: C): string | undefined;
   /**
-   * Additional work that depends on the market's state, such as that for used items. The leader counts it when it fills an
-   * entry.
+   * Additional cost that depends on the market's state, such as for the components of bundles. The leader includes it
+   * when it decides how many commands fit into a log entry.
    */
   workIn?(market: Market, command: C): number;
   /** Whether an idle market logs this command too. Such a command does not count as activity, and is archived like a tick. */
   isRoutine?(command: C): boolean;
-  /** Returns how many instances of this command the leader proposes after a tick. The command must have no body. */
+  /** Returns how many copies of this command the leader should propose after a tick. The command must have no body. */
   due?(market: Market): number;
-  /** The body of one command that the leader proposes with a tick, in the same log entry, if any. */
+  /**
+   * Returns the body of a command that the leader should append to the same log entry as its tick, or undefined for
+   * none.
+   */
   propose?(market: Market): Omit<C, "kind"> | undefined;
 }
 

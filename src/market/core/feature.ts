@@ -15,11 +15,14 @@ import type { WriteSet } from "./write-set.ts";
 
 /** The market's access control. Only one feature may define it. */
 export interface GateRules {
-  /** What replicas tell front-ends and catalogs with every leadership notice. */
+  /**
+   * Returns the summary of the access settings that replicas send to front-ends and catalogs in every leadership
+   * notice.
+   */
   state(market: Market): {
     /** The position of the last change to access control, or 0 if there was none. */
     readonly changed: number;
-    /** The strictness of the gate, from 0 for an open market. */
+    /** How strict the access mode is, from 0 for an open market. */
     readonly level: number;
     /** The minimum rules version that a front-end must know for replicas and catalogs to serve it. */
     readonly rules: number;
@@ -32,18 +35,21 @@ export interface GateRules {
   admits(market: Market, command: AnyCommand): boolean;
 }
 
-/** A kind of change that no restore undoes, because the shop has acted on it. */
+/**
+ * A kind of change that a point-in-time restore must keep, because the shop has acted on it, such as by refunding
+ * money.
+ */
 export interface FinalChange<T = AnyChange> {
   readonly change: ChangeKind<T>;
   /**
-   * Returns the command that reapplies the change, if needed. `own` lists the restored market's changes with the same
-   * `key`.
+   * Returns the command that applies the `dropped` change again, or undefined if none is needed. `own` lists the
+   * restored market's changes with the same `key`, such as the same hold id.
    */
   keep(dropped: T, own: readonly AnyChange[]): AnyCommand | undefined;
 }
 
 interface PausedNote extends Readonly<Record<"title" | "meaning" | "advice", string>> {
-  /** Set if the operator may have intended the pause. Otherwise the note is a warning, which fails `doctor`. */
+  /** Set if the operator may have intended the pause. Otherwise it is shown as a warning, which makes `doctor` fail. */
   readonly severity?: "notice";
 }
 
@@ -75,15 +81,24 @@ export interface Feature {
   readonly rewind?: {
     /** Returns the commands that carry over what must survive from the `newest` state. */
     carryOver?(market: Market, newest: Market): readonly AnyCommand[];
-    /** Called with each command after the restore point. Returns a command that repeats it, if it must survive. */
+    /**
+     * Called for each command that the restore drops. If that command's effect must survive, returns a command that
+     * repeats it.
+     */
     repeat?(market: Market, later: AnyCommand): AnyCommand | undefined;
     readonly final?: readonly FinalChange[];
   };
-  /** The activities that wait for an operator to resume them, such as after a restore. `status` and `doctor` show them. */
+  /**
+   * Lists the feature's activities that wait for an operator to resume them, such as after a restore. `status` and
+   * `doctor` show them.
+   */
   paused?(market: Market): readonly PausedNote[];
-  /** Metrics of order replicas, by their names. */
+  /** The gauges that the feature adds to an order replica's metrics, keyed by metric name. */
   readonly gauges?: Readonly<Record<string, { readonly help: string; of(market: Market): number }>>;
   readonly gate?: GateRules;
-  /** Whether the feature has background work for front-ends. The leader passes this on to them. */
+  /**
+   * Whether the feature has background work for front-ends, such as webhook deliveries. The leader tells the
+   * front-ends.
+   */
   needsFrontends?(market: Market): boolean;
 }

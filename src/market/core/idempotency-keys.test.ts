@@ -14,7 +14,7 @@ const earlierKey = (place: number): Hash128 => [8, place, 0, 0];
 const lamp = named("Lamp", 1);
 const rope = named("Rope", 2);
 
-/** The commands that a front-end creates for a batch. */
+/** Returns the `place` commands that a front-end would create for a batch request with one order per line. */
 function batch(lines: readonly LineRequest[], earlier: (place: number) => readonly Hash128[] = () => []) {
   const orders = lines.map((line) => ({ side: "buy", shape: "single", lines: [line] }) as const);
   const encoded = new EncodedOrders();
@@ -29,11 +29,11 @@ function batch(lines: readonly LineRequest[], earlier: (place: number) => readon
 const single = (line: LineRequest): CommandOf<"place"> =>
   order({ kind: "client", key, earlier: [] }, "buy", line);
 
-/** Runs each command as a separate log entry. */
+/** Runs each command as a separate log entry, and returns the kinds of the replies. */
 const outcomes = (shop: Shop, commands: readonly CommandOf<"place">[]): readonly string[] =>
   commands.map((command) => shop.runOne(command).kind);
 
-test("a repeated batch gets the same answers, whether it is in one entry or in several", () => {
+test("repeating a batch of orders returns the stored replies, whether it is in one log entry or in several", () => {
   for (const alone of [true, false]) {
     const shop = openShop();
     const commands = batch([lamp, rope, lamp]);
@@ -45,7 +45,7 @@ test("a repeated batch gets the same answers, whether it is in one entry or in s
   }
 });
 
-test("a partially decided batch is completed by a retry, whichever of its orders were decided", () => {
+test("retrying a partly applied batch places the missing orders, and replays the others", () => {
   const [first, second, third] = batch([lamp, rope, lamp]) as [
     CommandOf<"place">,
     CommandOf<"place">,
@@ -61,7 +61,7 @@ test("a partially decided batch is completed by a retry, whichever of its orders
   );
 });
 
-test("a batch's key is refused for any other request: longer, shorter, in another order, or a single order", () => {
+test("reusing a batch's idempotency key is refused for a longer, shorter or reordered batch, and for a single order", () => {
   const shop = openShop();
   outcomes(shop, batch([lamp, rope]));
   const others = [
@@ -76,14 +76,14 @@ test("a batch's key is refused for any other request: longer, shorter, in anothe
   assert.equal(shop.orders.length, 2);
 });
 
-test("a batch with a single order's key is refused", () => {
+test("a batch that reuses the idempotency key of a single order is refused", () => {
   const shop = openShop();
   shop.runOne(single(lamp));
   assert.deepEqual(outcomes(shop, batch([lamp])), ["key-reused"]);
   assert.equal(shop.runOne(single(lamp)).kind, "replayed");
 });
 
-test("a batch's key can be reused for all its orders once the first stored reply has expired", () => {
+test("a batch's idempotency key can be reused for a new batch once the stored reply of its first order has expired", () => {
   const shop = openShop();
   const [first, second] = batch([lamp, rope]) as [CommandOf<"place">, CommandOf<"place">];
   shop.runOne(first);
@@ -97,7 +97,7 @@ test("a batch's key can be reused for all its orders once the first stored reply
   assert.deepEqual(outcomes(shop, other), ["replayed", "replayed"]);
 });
 
-test("answers of rules version 1 are replayed under later versions, and match no other request", () => {
+test("replies stored under rules version 1 are still replayed after the market adopts version 2", () => {
   const shop = openShop(undefined, 1);
   const stored = batch([lamp, rope]).map(
     (command, place): CommandOf<"place"> => ({ ...command, id: { kind: "key", key: earlierKey(place) } }),
@@ -113,7 +113,7 @@ test("answers of rules version 1 are replayed under later versions, and match no
   assert.equal(shop.orders.length, 2);
 });
 
-test("a restored market has the same rules and recognises the same keys", () => {
+test("a restored market keeps its rules version, and the deadline for idempotency keys of version 1", () => {
   const shop = openShop(undefined, 1);
   shop.run([tick, { kind: "adopt-rules", version: 2 }, { kind: "adopt-rules", version: 2 }]);
   const { rules, earlierKeysUntil } = shop.market;

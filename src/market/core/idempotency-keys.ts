@@ -1,11 +1,11 @@
 /**
- * Deduplicates requests by their idempotency keys: finds the answer to an earlier request, or the key under which
- * to store a new answer.
+ * Deduplicates requests by their idempotency keys: finds the stored reply to an earlier request, or else the key under
+ * which to store the new reply.
  *
- * A batch is one request with one key, but each of its orders is decided separately, and the orders may be in
- * several log entries. The answer to the order that is decided first is stored under the batch's key, together with
- * a hash of the whole batch. So the batch is recognised as soon as its first order is decided. The other answers
- * are stored under keys derived from the batch's key and the order's place.
+ * A batch is one request with one idempotency key, but each of its orders is decided separately, possibly in different
+ * log entries. The reply to the order that is decided first is stored under the batch's key, together with a hash of
+ * the whole batch. So the batch is recognised as soon as one order is decided. The other replies are stored under keys
+ * derived from the batch's key and the order's index in the batch.
  */
 
 import { ByteWriter } from "../../lib/bytes.ts";
@@ -19,7 +19,7 @@ import { findKeyAnswer } from "../state/transaction.ts";
 import { hash } from "../values/field-codecs.ts";
 import type { AnswerId, BatchMember, ClientKeyId, KeyId, RequestId } from "../values/request-id.ts";
 
-/** A request without an earlier answer. Its answer must be stored with this id and body hash. */
+/** A request that has no stored reply yet. Its reply must be stored with this id and body hash. */
 export interface NewRequest {
   readonly kind: "fresh";
   readonly id: AnswerId;
@@ -28,7 +28,10 @@ export interface NewRequest {
 
 const scratch = new ByteWriter(32);
 
-/** The derived key of an order in a batch. The order that was decided first uses the batch's key instead. */
+/**
+ * Derives the idempotency key for the order at index `place` of a batch. The order that is decided first uses the
+ * batch's own key instead.
+ */
 export function batchOrderKey(key: Hash128, place: number): Hash128 {
   scratch.reset();
   hash.write(scratch, key);
@@ -37,15 +40,15 @@ export function batchOrderKey(key: Hash128, place: number): Hash128 {
 }
 
 /**
- * The keys to look up in the store before an entry is applied. A batch's key is listed once, however many orders it
- * has.
+ * Returns the idempotency keys whose replies must be loaded from the store before an entry is applied. A batch's key is
+ * listed once, however many orders it has.
  */
 export function keysToLookUp(ids: Iterable<RequestId>): readonly Hash128[] {
   const keys: Hash128[] = [];
   let last: Hash128 | undefined;
   for (const id of ids) {
     if (id.kind === "session") continue;
-    // The orders of a batch are adjacent.
+    // The orders of a batch are adjacent, so comparing with the previous key removes the duplicates.
     if (last === undefined || !equalHash(last, id.key)) keys.push(id.key);
     last = id.key;
     if (id.kind === "client") for (const key of id.earlier) keys.push(key);
@@ -54,8 +57,8 @@ export function keysToLookUp(ids: Iterable<RequestId>): readonly Hash128[] {
 }
 
 /**
- * The keys to look up in a second step: if the store has an answer under a batch's key, its other orders may have
- * answers under derived keys. `stored` has the answers of the first look-up.
+ * Returns the derived idempotency keys for a second look-up in the store. If a batch's key has a stored reply, its
+ * other orders may have replies under derived keys. `stored` has the results of the first look-up.
  */
 export function batchKeysToLookUp(ids: Iterable<RequestId>, stored: StoredRows): readonly Hash128[] {
   const keys: Hash128[] = [];
@@ -66,7 +69,10 @@ export function batchKeysToLookUp(ids: Iterable<RequestId>, stored: StoredRows):
   return keys;
 }
 
-/** Returns the reply to a repeated request, or `NewRequest`. `body` is the hash of the single command. */
+/**
+ * Returns the reply to a repeated request, or a `NewRequest` if it has not been seen before. `body` is the hash of this
+ * one command, not of its batch.
+ */
 export function deduplicate(
   transaction: Transaction,
   id: ClientKeyId | KeyId,
@@ -84,8 +90,9 @@ export function deduplicate(
 }
 
 /**
- * Handle a key in the form of rules version 1. Under later rules a retry may arrive in the new form and would not
- * match. So a request without an earlier answer is refused, not applied.
+ * Deduplicates by an idempotency key in the form of rules version 1. Under later versions, a request in that form
+ * without a stored reply is refused: its retry could arrive in the new form, would not match, and would be applied
+ * again.
  */
 function deduplicateLegacyKey(transaction: Transaction, key: Hash128, body: Hash128): Undecided | NewRequest {
   const { market } = transaction;
@@ -119,17 +126,20 @@ function deduplicateInBatch(
   if (existingPlace === place || !equalHash(existing.body, content)) return replay(market, existing, content);
   const own = batchOrderKey(key, place);
   const earlier = findRecentAnswer(transaction, own);
-  // An answer older than the one under the batch's key belongs to an expired batch with the same key.
+  // A reply that is older than the one under the batch's key belongs to an expired batch with the same idempotency key.
   if (earlier !== undefined && earlier.position > existing.position) return replay(market, earlier, body);
   return { kind: "fresh", id: { kind: "key", key: own }, body };
 }
 
-/** The place of the order whose answer is stored under the batch's key; `undefined` for any other answer. */
+/**
+ * If this reply is stored under a batch's own key, returns its order's index in the batch. Otherwise returns
+ * `undefined`.
+ */
 function placeInBatch({ id }: StoredReply): number | undefined {
   return id.kind === "key" ? id.place : undefined;
 }
 
-/** The answer stored under the key, unless it has expired. */
+/** Returns the reply stored under this idempotency key, unless it has expired. */
 function findRecentAnswer(transaction: Transaction, key: Hash128): StoredReply | undefined {
   const { ticks, rules } = transaction.market;
   const answer = findKeyAnswer(transaction, key);
@@ -140,7 +150,7 @@ function keyReused(market: Market): Undecided {
   return { kind: "key-reused", position: market.position };
 }
 
-/** Replay the earlier answer, or refuse the request if its body differs. */
+/** Returns the stored reply to a repeated request, or `key-reused` if the request's body differs from the original. */
 export function replay(market: Market, earlier: StoredReply, body: Hash128): Undecided {
   if (!equalHash(earlier.body, body)) return keyReused(market);
   return { kind: "replayed", position: market.position, answer: earlier };

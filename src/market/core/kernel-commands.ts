@@ -1,4 +1,7 @@
-/** The commands that every market has: its bootstrap, new rules, the sessions of front-ends, and the passing of time. */
+/**
+ * The commands that every market has, whatever its features: bootstrap, adopting a rules version, front-end sessions,
+ * and ticks.
+ */
 import { assert } from "../../lib/assert.ts";
 import { constant, member, type ValueOf, varint } from "../../lib/codec.ts";
 import { type SessionId, ticks } from "../../lib/units.ts";
@@ -26,7 +29,7 @@ function addsItems(_: unknown, writeSet: WriteSet): void {
 }
 
 export function kernelCommands(features: readonly Feature[], latestRules: number) {
-  /** The first command of every log. It occurs nowhere else. */
+  /** Creates the market. It is the first command of every log, and occurs nowhere else. */
   const found = command({
     ...commandDefaults,
     kind: "found",
@@ -75,8 +78,8 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       describe: ({ after, items }) => `create items ${after + 1} to ${after + items.length}`,
     }),
     /**
-     * Adopts a version of the rules that every replica knows. A new leader may repeat the command, which then changes
-     * nothing.
+     * Switches the market to a newer rules version, which every replica must know. A new leader may repeat the command,
+     * which then changes nothing.
      */
     command({
       ...commandDefaults,
@@ -110,8 +113,9 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       describe: () => "open session",
     }),
     /**
-     * The front-end has delivered every answer with a sequence number below `below`, except those in `open`. The market
-     * keeps those, because their clients were told "outcome unknown" and may retry.
+     * A front-end confirms that it has delivered every reply of its session with a sequence number below `below`, so
+     * the market can delete them. The market keeps the replies listed in `open`, because their clients were told
+     * "outcome unknown" and may retry.
      */
     command({
       ...commandDefaults,

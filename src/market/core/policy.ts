@@ -41,13 +41,19 @@ interface PolicyFor<C> extends Omit<Policy<AnyCommand, RefusalKind>, "decide"> {
 /** Runs after every command that frees units, at the same position of the log. */
 export interface StockReleaseHandler {
   readonly changes: readonly ChangeKind[];
-  /** Adds the items that `run` may change. Called before and after the commands of a log entry. */
+  /**
+   * Adds to the write set the items that `run` may change. It is called once before and once after the entry's commands
+   * are added.
+   */
   affects(writeSet: WriteSet): void;
-  /** Receives the items that have gained free units. */
+  /** `items` are the items that have gained free units. */
   run(transaction: Transaction, items: ReadonlySet<ItemId>): void;
 }
 
-/** The policies of every command in the union `C`. The first policy of a list is the outermost. */
+/**
+ * Lists the policies of each command in the union type `C`. The first policy of a list runs first, and wraps the
+ * others.
+ */
 export interface PolicyTable<C extends AnyCommand = AnyCommand> {
   readonly commands: { readonly [Each in C as Each["kind"]]: readonly PolicyFor<Each>[] };
   readonly onStockReleased: readonly StockReleaseHandler[];

@@ -1,4 +1,4 @@
-/** The description of a feature's query, which order replicas answer from their memory. */
+/** `query()` declares a read-only query of a feature, which order replicas answer from the state in their memory. */
 import {
   type AnyFields,
   type Codec,

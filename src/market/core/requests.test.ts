@@ -26,10 +26,10 @@ function later(shop: Shop, byTicks: number): Shop {
 }
 
 for (const [what, id] of [
-  ["a session's sequence", inSession(0)],
-  ["a client's key", underKey(7)],
+  ["the same session and sequence number", inSession(0)],
+  ["the same idempotency key", underKey(7)],
 ] as const) {
-  test(`${what} that is repeated with the same body is replayed`, () => {
+  test(`a request repeated with ${what} and the same body gets the stored reply`, () => {
     const shop = openShop();
     const first = shop.runOne(order(id, "buy", named("Lamp", 1)));
     const again = shop.runOne(order(id, "buy", named("Lamp", 1)));
@@ -40,7 +40,7 @@ for (const [what, id] of [
     assert.equal(shop.orders.length, 1);
   });
 
-  test(`${what} that is repeated within one entry is replayed`, () => {
+  test(`a request repeated with ${what} within one log entry gets the stored reply`, () => {
     const shop = openShop();
     const command = order(id, "buy", named("Lamp", 1));
     assert.deepEqual(
@@ -50,7 +50,7 @@ for (const [what, id] of [
     assert.equal(shop.lastRows?.answers.length, 1);
   });
 
-  test(`${what} that is repeated with another body is refused, and the refusal is not stored`, () => {
+  test(`a request with ${what} but another body is refused, and the original reply stays stored`, () => {
     const shop = openShop();
     shop.runOne(order(id, "buy", named("Lamp", 1)));
     assert.deepEqual(shop.runOne(order(id, "buy", named("Lamp", 2))), { kind: "key-reused", position: 4 });
@@ -58,7 +58,7 @@ for (const [what, id] of [
     assert.equal(shop.lastRows?.answers.length, 0);
   });
 
-  test(`${what} replays a refusal even when the order would now succeed`, () => {
+  test(`a refused order repeated with ${what} gets the stored refusal, even if it would now succeed`, () => {
     const shop = openShop();
     const command = order(id, "buy", named("Lamp", 12));
     const refused = shop.runOne(command);
@@ -68,7 +68,7 @@ for (const [what, id] of [
     assert.deepEqual(again.answer.outcome, { kind: "reply", reply: refused });
   });
 
-  test(`${what} replays an added item as it was when it was added`, () => {
+  test(`an add-item request repeated with ${what} returns the item as it was when it was added`, () => {
     const shop = openShop();
     const command = { kind: "add-item", id, item: { name: "Kite", priceMinor: 5, quantity: 1 } } as const;
     const added = shop.runOne(command);
@@ -80,7 +80,7 @@ for (const [what, id] of [
   });
 }
 
-test("two keys whose hashes share the first word are distinguished", () => {
+test("two idempotency keys whose hashes share their first 32 bits are treated as different keys", () => {
   const shop = openShop();
   const other: RequestId = { kind: "client", key: [7, 1, 2, 4], earlier: [] };
   const { replies } = shop.run([
@@ -94,7 +94,7 @@ test("two keys whose hashes share the first word are distinguished", () => {
   );
 });
 
-test("a key is remembered for its lifetime and can be reused one tick later", () => {
+test("an idempotency key is remembered for its whole lifetime, and can be reused one tick later", () => {
   const shop = openShop();
   const command = order(underKey(1), "buy", named("Lamp", 1));
   shop.runOne(command);
@@ -122,7 +122,7 @@ test("an acknowledged sequence number is refused as too old, and its stored repl
   assert.equal(shop.orders.length, 1);
 });
 
-test("a sequence number that an acknowledgement leaves open keeps its stored reply", () => {
+test("a sequence number that an acknowledgement lists as still open keeps its stored reply", () => {
   const shop = openShop();
   shop.run([0, 1, 2].map((i) => order(inSession(i), "buy", named("Lamp", 1))));
   shop.runOne(acknowledgement(3, [1]));
@@ -135,7 +135,7 @@ test("a sequence number that an acknowledgement leaves open keeps its stored rep
   assert.equal(shop.runOne(order(inSession(1), "buy", named("Lamp", 1))).kind, "too-old");
 });
 
-test("a delayed request is applied if the acknowledgement left its sequence number open", () => {
+test("a delayed request is still applied if the session's acknowledgement listed its sequence number as open", () => {
   const shop = openShop();
   shop.runOne(acknowledgement(5, [3]));
   assert.equal(shop.runOne(order(inSession(3), "buy", named("Lamp", 1))).kind, "placed");
@@ -143,7 +143,7 @@ test("a delayed request is applied if the acknowledgement left its sequence numb
   assert.equal(shop.runOne(order(inSession(2), "buy", named("Lamp", 1))).kind, "too-old");
 });
 
-test("a delayed acknowledgement does not reopen a sequence", () => {
+test("a delayed acknowledgement cannot reopen a sequence number that was already acknowledged", () => {
   const shop = openShop();
   const command = order(inSession(3), "buy", named("Lamp", 1));
   shop.runOne(command);
@@ -154,26 +154,26 @@ test("a delayed acknowledgement does not reopen a sequence", () => {
   assert.equal(shop.runOne(command).kind, "too-old");
 });
 
-test("an older acknowledgement does not undo a newer one", () => {
+test("an acknowledgement with a lower sequence number does not undo an earlier, higher one", () => {
   const shop = openShop();
   shop.run([acknowledgement(5), acknowledgement(2)]);
   assert.equal(shop.runOne(order(inSession(4), "buy", named("Lamp", 1))).kind, "too-old");
   assert.equal(shop.runOne(order(inSession(5), "buy", named("Lamp", 1))).kind, "placed");
 });
 
-test("an acknowledgement of an unknown session is harmless", () => {
+test("an acknowledgement for an unknown session is answered with `done`", () => {
   const shop = openShop();
   assert.equal(shop.runOne(acknowledgement(9, [], 50)).kind, "done");
 });
 
-test("acknowledging a huge sequence number costs no more than acknowledging a small one", () => {
+test("acknowledging the largest possible sequence number deletes the stored replies without iterating over the range", () => {
   const shop = openShop();
   shop.runOne(order(inSession(0), "buy", named("Lamp", 1)));
   shop.runOne(acknowledgement(Number.MAX_SAFE_INTEGER));
   assert.equal(shop.sessionAnswers.size, 0);
 });
 
-test("a reply that one log entry both stores and deletes is listed neither as added nor as removed", () => {
+test("a stored reply that one log entry both creates and deletes does not appear in that entry's row changes", () => {
   const shop = openShop();
   const { rows } = shop.run([
     order(inSession(0), "buy", named("Lamp", 1)),
@@ -196,7 +196,7 @@ function openHash(shop: Shop): string {
     .join("");
 }
 
-test("a session idle for longer than the lifetime is closed at a tick, with its answers", () => {
+test("a tick closes a session that was idle for longer than stored replies last, and deletes its replies", () => {
   const shop = openShop();
   shop.run([order(inSession(0), "buy", named("Lamp", 1)), { kind: "open-session" }]);
   const next = later(shop, answerLifetimeTicks + 3_600 - (answerLifetimeTicks % 3_600) - 1);
@@ -207,13 +207,13 @@ test("a session idle for longer than the lifetime is closed at a tick, with its 
   assert.equal(next.runOne(order(inSession(1, 4), "buy", named("Lamp", 1))).kind, "placed");
 });
 
-test("a session idle for exactly the lifetime stays open", () => {
+test("a session that was idle for exactly the lifetime of stored replies stays open", () => {
   const next = later(openShop(), answerLifetimeTicks - 1);
   next.runOne(tick);
   assert.deepEqual(next.closed, []);
 });
 
-test("at the limit on sessions, the one idle for longest is closed", () => {
+test("opening a session at the maximum number of sessions closes the one that has been idle longest", () => {
   const shop = openShop();
   shop.run(Array.from({ length: sessionsMax - 1 }, () => ({ kind: "open-session" }) as const));
   assert.deepEqual(shop.closed, []);
@@ -223,7 +223,7 @@ test("at the limit on sessions, the one idle for longest is closed", () => {
   assert.ok(shop.market.sessions.has(sessionId(2)));
 });
 
-test("an item whose name is taken in any spelling, or whose stock exceeds the maximum, is refused", () => {
+test("adding an item is refused if its name is taken in any spelling, or if its stock exceeds the maximum", () => {
   const shop = openShop(goods);
   const { replies } = shop.run([
     { kind: "add-item", id: underKey(1), item: { name: "lAMP", priceMinor: 1, quantity: 1 } },

@@ -46,7 +46,7 @@ const notes = featureOf("notes", {
 const noPolicies = { commands: {}, onStockReleased: [] };
 const schema = assemble([notes], noPolicies);
 
-/** A second feature with one command. */
+/** Returns the parts of a second feature that has one command, with these properties overridden. */
 const commanding = (more: Partial<CommandKind>): Partial<Feature> => ({
   commands: [commandOf("other", 51, more)],
 });
@@ -65,20 +65,20 @@ function bytesOf<T>(codec: Codec<T>, value: T): Uint8Array {
 const note = { kind: "note", text: "a", limit: 7 };
 const signedNote = { ...note, author: "b" };
 
-test("an encoded command starts with its code, or with its second code if it has `later` fields", () => {
+test("an encoded command starts with its code, or with its second code if it uses fields that were added later", () => {
   assert.deepEqual([...bytesOf(schema.command, note)], [50, 1, 97, 7]);
   assert.deepEqual([...bytesOf(schema.command, signedNote)], [150, 1, 97, 7, 1, 1, 98]);
   assert.equal(schema.kindOf(signedNote), notes.commands[0]);
 });
 
-test("the schema rejects anything that no feature declares", () => {
+test("the schema rejects command codes, reply codes and table names that no feature declares", () => {
   for (const codec of [schema.command, schema.reply])
     assert.throws(() => codec.read(new ByteReader(Uint8Array.of(51, 0, 0))), DecodeError);
   assert.throws(() => schema.kindOf({ kind: "other" }), /other/);
   assert.throws(() => schema.tableNamed("cells"), /cells/);
 });
 
-test("a body's hash covers the kind and later fields, and nothing outside the body", () => {
+test("a command's body hash covers its kind and all its fields, except those marked `outsideBody`", () => {
   const both = assembleWith(commanding({}));
   const hashWith = (fields: object) => both.bodyHash({ ...note, ...fields });
   assert.deepEqual(hashWith({ limit: 8 }), hashWith({}));
@@ -86,7 +86,7 @@ test("a body's hash covers the kind and later fields, and nothing outside the bo
     assert.notDeepEqual(hashWith(fields), hashWith({}));
 });
 
-test("every outcome can be remembered and replayed", () => {
+test("stored replies of every kind survive encoding and decoding, and have distinct hashes", () => {
   const refused = { kind: "refused", position: position(3), refusal: { reason: "too-long", length: 9 } };
   const outcomes = [
     { kind: "order", number: 4 },
@@ -105,13 +105,13 @@ test("every outcome can be remembered and replayed", () => {
   assert.equal(schema.kindOfReply(refused).describe(refused), "refused, too-long: 9 letters");
 });
 
-test("the journal can hold the changes of commands and of ticks", () => {
+test("a journal row can encode changes declared by a command and by a feature's tick", () => {
   const tick = { changes: [changeOf("ticked", 51)], affects: noItems, run() {} };
   const entries = [{ kind: "note-added" }, { kind: "ticked" }];
   bytesOf(assembleWith({ tick }).journalRow, { position: position(1), at: 0, entries });
 });
 
-test("the latest version of the rules is the newest that a table, a command or a set of rules names", () => {
+test("the latest rules version is the highest that any table, command or rule set declares", () => {
   const next = schema.latestRules + 1;
   const newer = [
     { tables: [{ ...cells, since: next }] },
@@ -122,17 +122,17 @@ test("the latest version of the rules is the newest that a table, a command or a
   for (const version of [0, next]) assert.throws(() => schema.rulesOf(version), /unknown rules version/);
 });
 
-test("a rule keeps its value until a version changes it", () => {
+test("a versioned rule keeps its value in later versions until one of them changes it", () => {
   const limits = [1, 2, 3, 4].map((version) => Reflect.get(schema.rulesOf(version), "notesMax"));
   assert.deepEqual(limits, [1, 1, 2, 2]);
 });
 
-test("the kernel's tables come first, then older tables before newer ones", () => {
+test("the schema lists the items and sessions tables first, then the features' tables from oldest to newest", () => {
   const names = assembleWith({ tables: [cells] }).tables.map(({ name }) => name);
   assert.deepEqual(names, ["items", "sessions", "cells", "values"]);
 });
 
-test("commands may share a reply, a refusal and a change", () => {
+test("two commands may declare the same reply, refusal and change without a conflict", () => {
   const shared = assembleWith(commanding({ replies: [noted], refusals: [tooLong], changes: [noteAdded] }));
   assert.equal(shared.kindOfReply({ kind: "noted", position: position(1) }), noted);
 });
@@ -180,7 +180,7 @@ const conflicts: readonly (readonly [what: string, parts: Partial<Feature>, mess
 ];
 
 for (const [what, parts, message] of conflicts) {
-  test(`the schema rejects a second feature with ${what}`, () => {
+  test(`assembling the schema fails if a second feature conflicts over ${what}`, () => {
     assert.throws(() => assembleWith(parts), message);
   });
 }

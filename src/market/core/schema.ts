@@ -37,7 +37,10 @@ export interface Schema extends StateSchema {
   readonly features: readonly Feature[];
   readonly commands: readonly CommandKind[];
   readonly queries: readonly QueryKind[];
-  /** The self-delimiting codec of all commands. Reading throws `DecodeError` for anything that `apply` cannot process. */
+  /**
+   * Encodes and decodes any command, without needing a length prefix. Reading throws `DecodeError` for anything that
+   * `apply` cannot process.
+   */
   readonly command: Codec<AnyCommand>;
   readonly reply: Codec<AnyReply>;
   kindOf(command: AnyCommand): CommandKind;
@@ -46,7 +49,7 @@ export interface Schema extends StateSchema {
   readonly gate: GateRules | undefined;
   /** Whether the reply is a refusal that is not stored for retries. */
   isTransient(reply: AnyReply): boolean;
-  /** The hash of what the client requested. */
+  /** Hashes what the client requested, to tell a retry from a different request with the same id. */
   bodyHash(command: AnyCommand): Hash128;
 }
 
@@ -59,8 +62,8 @@ function createLookup<T extends { readonly name: string }>(described: readonly T
 }
 
 /**
- * Returns the newest rules version that any feature declares. A `since` function is not inspected, so a rule set must
- * declare its version.
+ * Returns the newest rules version that any feature declares. A `since` that is a function cannot be inspected, so the
+ * version that it returns must also appear in a rule set.
  */
 function latestRulesOf(features: readonly Feature[]): number {
   const versions = [kernelRules, ...features.flatMap(({ rules }) => rules ?? [])].flatMap(({ changes }) =>
@@ -73,7 +76,9 @@ function latestRulesOf(features: readonly Feature[]): number {
   );
 }
 
-/** The first byte of an outcome that is an order's number. Replies use the other codes. */
+/**
+ * The first byte of a stored reply that consists only of an order's number. Replies stored in full use the other codes.
+ */
 const numberCodes = { order: 0, cancellation: 9 } as const;
 
 function answerCodec(replies: readonly ReplyKind[]): Codec<StoredReply> {
@@ -171,10 +176,13 @@ function changeParts(
   };
 }
 
-/** The codes that begin the hashed bytes of orders, stored replies, cancellations and journal rows. */
+/**
+ * The table codes that orders, stored replies, cancellations and journal rows use in their row hashes. No feature's
+ * table may use them.
+ */
 const appendOnlyCodes = [2, 3, 4, 6];
 
-/** A `MarketState` has these fields beside one for each table. */
+/** The fields of a `MarketState` that are not tables. No table may have one of these names. */
 const stateFields = ["definition", "sessionAnswers", "counters"] satisfies (keyof MarketState)[];
 
 /** Asserts that names and codes are unique where no `union` codec checks that already. */
@@ -212,7 +220,8 @@ export function assemble(features: readonly Feature[], policies: AnyPolicyTable)
   const tables = [itemsTable, sessionsTable, ...featureTables];
   assertDistinct(features, tables, ruleSets);
   const queries = features.flatMap((each) => each.queries);
-  // Built only for its checks: protocol/reads/read-request.ts encodes these queries together with the kernel's.
+  // This codec is built only to check that codes and names are unique. protocol/reads/read-request.ts builds the one
+  // that is used.
   union("a query", byKind, queries);
   const commands: readonly CommandKind[] = [
     ...kernelCommands(features, latestRules),

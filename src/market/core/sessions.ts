@@ -1,7 +1,7 @@
 /**
- * Sessions of front-ends: opening, acknowledging, and closing when idle. Their answers are kept in memory, so every
- * part of a session is bounded, and the oldest part is dropped at the limit. A request whose answer was dropped
- * gets `too-old`. It is never applied a second time.
+ * Opens, acknowledges and closes the sessions of front-ends. A session's stored replies are kept in memory, so the
+ * numbers of sessions and of replies are limited, and the oldest are dropped first. A repeated request whose reply was
+ * dropped gets `too-old`. It is never applied a second time.
  */
 import type { SessionId } from "../../lib/units.ts";
 import { sessionId } from "../../lib/units.ts";
@@ -46,7 +46,7 @@ export function closeIdleSessions(transaction: Transaction): void {
   }
 }
 
-/** Record that the session is in use. */
+/** Records that the session is in use, so that it is not closed as idle. */
 export function touchSession(transaction: Transaction, session: Session): void {
   if (session.tick === transaction.market.ticks) return;
   session.tick = transaction.market.ticks;
@@ -60,7 +60,7 @@ export function acknowledge(transaction: Transaction, command: Omit<SessionRow, 
   if (command.below >= session.below) acknowledgeBelow(transaction, session, command.below, command.open);
 }
 
-/** Enforce the limit on the session's answers. */
+/** If the session has too many stored replies, drops the oldest quarter of them. */
 export function limitAnswers(transaction: Transaction, session: Session): void {
   if (session.answers.size <= transaction.market.rules.sessionAnswersMax) return;
   const held = allAnswers(session.answers);
@@ -69,8 +69,8 @@ export function limitAnswers(transaction: Transaction, session: Session): void {
 }
 
 /**
- * Forget every answer below `below`, except those in `open`. A sequence that was acknowledged stays acknowledged:
- * if a delayed acknowledgement reopened it, its request could be applied twice.
+ * Deletes the stored replies with a sequence number below `below`, except those in `open`. An acknowledged sequence
+ * number stays acknowledged: if a delayed acknowledgement reopened it, its request could be applied twice.
  */
 function acknowledgeBelow(
   transaction: Transaction,
@@ -88,7 +88,7 @@ function acknowledgeBelow(
       if (!kept.has(sequence)) forgetInSession(transaction, session, sequence);
     }
   } else {
-    // The range is larger than the number of answers, so iterate over the answers.
+    // The range of sequence numbers is larger than the number of stored replies, so iterate over the replies.
     for (const { sequence } of allAnswers(session.answers)) {
       if (sequence < below && !kept.has(sequence)) forgetInSession(transaction, session, sequence);
     }

@@ -1,6 +1,7 @@
 /**
- * The items that a log entry may change, determined before it is applied. Lease holders must drop these items from their
- * caches before the entry is committed. So a write set may include too much, but never too little.
+ * A write set lists the items that a log entry may change, and is computed before the entry is applied. Front-ends and
+ * catalogs with a cache lease must drop these items from their caches before the entry is committed. So a write set may
+ * include too much, but never too little.
  */
 import type { ItemId, OrderNumber } from "../../lib/units.ts";
 import type { ItemReference } from "../items/item-reference.ts";
@@ -17,20 +18,23 @@ export interface Forecast {
   renames: number;
   /** The number of commands that may change which items depend on each other, for example by editing `uses`. */
   relinks: number;
-  /** The holds whose items these commands may replace. Each is identified by the first word of its id. */
+  /** The holds whose lines these commands may replace. Each is identified by the first 32 bits of its id. */
   readonly revised: number[];
   /** The number of commands that may create an order. */
   orders: number;
   /**
-   * The ticks until the earliest stock-moving timer that these commands set, such as a hold's expiry; infinite if there
-   * is none.
+   * The shortest duration, in ticks, of any timer that these commands start and that will move stock, such as a hold's
+   * expiry. It is infinite if there is none.
    */
   shortestTimer: number;
 }
 
 /** What is known about the earlier log entries that are not applied yet. */
 export interface Unapplied extends Readonly<Forecast> {
-  /** The write sets of these entries, if known. This is a function, so that write sets do not keep each other in memory. */
+  /**
+   * Returns the write sets of the unapplied entries, if known. It is a function so that write sets do not keep each
+   * other in memory.
+   */
   readonly writeSets?: () => readonly WriteSet[];
 }
 
@@ -52,7 +56,7 @@ export function sumForecasts(forecasts: Iterable<Readonly<Forecast>>): Forecast 
 export class WriteSet {
   /** The market's applied state, without this entry and the other unapplied ones. */
   readonly market: Market;
-  /** The forecast for the commands of this entry that were added so far. */
+  /** The possible effects of those commands of this entry that were added to the write set so far. */
   readonly forecast: Forecast = sumForecasts([]);
   readonly items = new Set<ItemId>();
   /** Whether item lists, or the set of existing items, may change. */
@@ -73,7 +77,7 @@ export class WriteSet {
     this.#itemsOfOrder = itemsOfOrder;
   }
 
-  /** The market's tick when the current command is applied. */
+  /** The tick that the market will have reached when the current command is applied. */
   get tick(): number {
     return this.market.ticks + this.#earlier.ticks + this.forecast.ticks;
   }
@@ -88,15 +92,18 @@ export class WriteSet {
     return this.#earlier[what] + this.forecast[what] > 0;
   }
 
-  /** Whether an unapplied command before the current one may replace the items of this reservation. */
+  /**
+   * Whether an unapplied command before the current one may replace the lines of the hold whose id starts with the 32
+   * bits `row`.
+   */
   isRevised(row: number): boolean {
     return this.#earlier.revised.includes(row) || this.forecast.revised.includes(row);
   }
 
   /**
-   * Adds the item and its components. An item that is not found either does not exist, or is being added. While items
-   * are being added, only an exact name is certain, because a new item may match better, or take the sku. While items
-   * are being renamed, only ids are certain.
+   * Adds the referenced item and its components to the write set, or sets `all` if pending commands make it uncertain
+   * which item is meant. While items are being added, only an id or an exact name is certain, because a new item may
+   * match better or take the SKU. While items are being renamed, only an id is certain.
    */
   addItem(reference: ItemReference): void {
     if (this.isPending("relinks")) this.all = true;
@@ -119,7 +126,7 @@ export class WriteSet {
     else for (const { items } of earlier) for (const item of items) this.items.add(item);
   }
 
-  /** Adds the items of an order, which must be the first order that the command loads. */
+  /** Adds the items of an order to the write set. It must be the first order that the command's `loads` lists. */
   addItemsOfOrder(order: OrderNumber): void {
     // No such order can exist yet, so the command changes nothing.
     if (order >= newOrderNumber(this.market) + this.#earlier.orders + this.forecast.orders) return;

@@ -28,7 +28,9 @@ const stocks: MarketDefinition = {
   ],
 };
 
-/** The maximum equals the initial stock: in the original project, a sale never raised a stock above it. */
+/**
+ * The maximum stock equals the initial stock, because in the original project selling never raised a stock above that.
+ */
 const numberedStocks: MarketDefinition = {
   name: "numbered-stocks",
   resource: "stocks",
@@ -81,7 +83,7 @@ const books: MarketDefinition = {
   ],
 };
 
-/** Keyed by the name that `--market` takes. */
+/** The built-in markets, keyed by the name that `--market` takes. */
 export const builtinMarkets: ReadonlyMap<string, MarketDefinition> = new Map(
   [stocks, numberedStocks, toys, books].map((market) => [market.name, market]),
 );

@@ -5,9 +5,9 @@
 import type { MarketDefinition } from "./definition.ts";
 
 /**
- * Grouped by the number of decimals. Metals and other codes without decimals of their own have two. A withdrawn
- * currency may be removed from the group of two decimals only, because existing markets keep their decimals and
- * unknown codes count as two.
+ * Currency codes, grouped by their number of decimals. Metals and other codes for which ISO gives none have two. Remove
+ * a withdrawn currency only if it has two decimals: existing markets must keep their decimals, and unknown codes get
+ * two.
  */
 const currencies: readonly (readonly [decimals: number, codes: string])[] = [
   [0, "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF"],
@@ -43,7 +43,10 @@ export function currencyDecimals(currency: string): number {
   return decimalsOf.get(currency) ?? 2;
 }
 
-/** Decimals that earlier versions used for these currencies, before a definition recorded its decimals. */
+/**
+ * The decimals that earlier releases used for these currencies. They still apply to markets whose definition stores no
+ * `decimals`.
+ */
 const formerDecimals: ReadonlyMap<string, number> = new Map([
   ["CLF", 2],
   ["UYI", 2],
@@ -57,13 +60,16 @@ export function marketDecimals({ currency, decimals }: Money): number {
   return decimals ?? formerDecimals.get(currency) ?? currencyDecimals(currency);
 }
 
-/** The currency and decimals of a new market. */
+/**
+ * Returns the currency fields of a new market's definition. `decimals` is stored only if earlier releases used another
+ * number.
+ */
 export function moneyIn(currency: string): Money {
   return formerDecimals.has(currency) ? { currency, decimals: currencyDecimals(currency) } : { currency };
 }
 
 /**
- * Convert a decimal price to minor units. Returns `undefined` if it is negative or has more decimals than the
+ * Converts a decimal price to minor units. Returns `undefined` if it is negative or has more decimals than the
  * currency. The result is exact: JavaScript prints the shortest decimal that denotes the number, which is what the
  * operator wrote.
  */
@@ -80,7 +86,9 @@ export function toMinor(
   return Number.isSafeInteger(minor) ? minor : undefined;
 }
 
-/** Convert minor units to a decimal price, for output and JSON. The nearest floating-point number prints exactly. */
+/**
+ * Converts minor units to a decimal price, for output and JSON. The floating-point result prints as the exact decimal.
+ */
 export function fromMinor(minor: number, currency: string): number {
   return minor / 10 ** currencyDecimals(currency);
 }

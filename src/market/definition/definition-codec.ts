@@ -31,7 +31,7 @@ import type {
 import { type DefinitionProblem, validateDefinition, validateItem } from "./definition-validation.ts";
 
 function firstProblem([first]: readonly DefinitionProblem[]): string | undefined {
-  return first && `a definition whose ${first.path} ${first.problem}`;
+  return first && `invalid market definition: ${first.path} ${first.problem}`;
 }
 
 const stock = integer(0, requestLimits.stockMax, "a stock");
@@ -99,8 +99,8 @@ const withoutLocations = record("a definition", {
 const locations = perLocation(record("a location", locationFields));
 
 /**
- * No flag bit is free, so locations are encoded first, after a 0 byte. A definition's flags are never 0, because it
- * allows buying or selling.
+ * Encodes a definition with its optional locations. No flag bit is free for them, so they come first, after a 0 byte.
+ * That is unambiguous: a definition's flags are never 0, because every market allows buying or selling.
  */
 const withLocations: Codec<MarketDefinition> = {
   write(writer, definition) {
@@ -124,7 +124,10 @@ export const itemDefaultsFields = {
   saleUnitsPerBuyer: optional(4, saleUnits),
 } satisfies Fields<ItemDefaults>;
 
-/** Two zero bytes mark the extended encoding. They are unambiguous, because a list of locations is never empty. */
+/**
+ * Encodes a market's definition. Two leading zero bytes mark the form with the fields below. That is unambiguous,
+ * because one zero byte starts a list of locations, whose length is never 0.
+ */
 export const marketDefinition: Codec<MarketDefinition> = checked<MarketDefinition>(
   extendedRecord(withLocations, 2, {
     itemDefaults: optional(1, record("the defaults for new items", itemDefaultsFields)),
@@ -133,7 +136,7 @@ export const marketDefinition: Codec<MarketDefinition> = checked<MarketDefinitio
   (definition) => firstProblem(validateDefinition(definition)),
 );
 
-/** Identifies a definition. Two replicas with equal hashes were given the same one. */
+/** Hashes a market's definition, so that replicas can check that they were given the same one. */
 export function definitionHash(definition: MarketDefinition): Hash128 {
   const writer = new ByteWriter();
   marketDefinition.write(writer, definition);

@@ -7,8 +7,8 @@ import { requestLimits } from "../values/request-limits.ts";
 import type { DefinitionProblem } from "./definition-validation.ts";
 
 /**
- * The fields of one object of the file. A problem is added for each unknown field, and for each value of a wrong
- * type, which is replaced by an empty one.
+ * Reads the fields of one JSON object of a market file. It records a problem for each unknown field and for each value
+ * of a wrong type, and returns an empty value instead.
  */
 export class Fields {
   readonly #values: Readonly<Record<string, unknown>> = {};
@@ -38,12 +38,12 @@ export class Fields {
     return this.#path === "" ? name : `${this.#path}.${name}`;
   }
 
-  /** The fields of an object within this one. */
+  /** Returns a reader for an object that is nested in this one. */
   child(name: string, value: unknown, known: readonly string[]): Fields {
     return new Fields(value, this.#pathOf(name), known, this.#problems);
   }
 
-  /** The members of an optional list of objects. */
+  /** Returns a reader for each element of an optional list of at most `most` objects. */
   objects(name: string, known: readonly string[], most: number): readonly Fields[] {
     const values = this.has(name) ? this.list(name, "objects") : [];
     if (values.length <= most) return values.map((value, i) => this.child(`${name}[${i}]`, value, known));
@@ -103,7 +103,7 @@ export class Fields {
   }
 }
 
-/** Remove superfluous white space and normalise to NFC, because editors and file systems differ. */
+/** Removes superfluous white space and normalises to NFC, because editors and file systems differ in both. */
 export function cleanText(text: string): string {
   return cleanName(text).normalize("NFC");
 }
@@ -141,8 +141,8 @@ export function readTerms(fields: Fields, defaults: ItemTerms = {}): ItemTerms {
 }
 
 /**
- * The number that a text contains, if it is unambiguous. `4,50` is 4.5, but `1,234` and `1.234` may mean more than
- * a thousand. A currency symbol or code may precede or follow it.
+ * Returns the number that a string contains, if it is unambiguous. `4,50` is 4.5, but `1,234` and `1.234` may mean more
+ * than a thousand. A currency symbol or code may precede or follow the number.
  */
 export function numberInText(value: unknown): number | undefined {
   if (typeof value !== "string" || value.length > 40) return undefined;

@@ -1,4 +1,4 @@
-/** The parts of a market file that describe locations, products and uses. */
+/** Reads the parts of a market file that describe locations, products and bundles. */
 
 import { hasRepeatedName, type ProductRequest, type UsesRequest } from "../items/item-links.ts";
 import { defaultLocation } from "../items/item-stock.ts";
@@ -15,18 +15,23 @@ export const stockFields = ["product", "options", "uses", "locations"];
 
 type StockPart = Pick<ItemDefinition, "quantity" | "stocks" | "hasNoStock" | "product" | "uses">;
 
-/** Reads the items' fields one item after another, and checks them against what came before. */
+/**
+ * Reads each item's stock, product and components, in the order of the file, and checks them against the earlier items.
+ */
 export class StockReader {
   readonly locations: readonly LocationDefinition[];
   readonly #market: Fields;
-  /** The products, keyed by folded name like the maps below. */
+  /** The products seen so far, keyed by case-folded name. */
   readonly #products = new Map<
     string,
     { readonly terms: ItemTerms; readonly fields?: Fields; variants: number }
   >();
-  /** The items so far, and whether each uses others. */
+  /** Whether each item read so far is a bundle, keyed by case-folded name. */
   readonly #items = new Map<string, boolean>();
-  /** The names of items that are not bundles. They enter `#items` when it is next needed, which in most files is never. */
+  /**
+   * The names of the items read so far that are not bundles. They are moved into `#items` only when a bundle is read,
+   * which most files never have.
+   */
   readonly #plainItems: string[] = [];
 
   constructor(market: Fields) {
@@ -60,7 +65,7 @@ export class StockReader {
     };
   }
 
-  /** Call this after the last item. */
+  /** Reports the products that no item belongs to. Call this after the last item. */
   end(): void {
     for (const { fields, variants } of this.#products.values())
       if (variants === 0)
@@ -116,7 +121,7 @@ export class StockReader {
       if (usesOthers === undefined)
         fields.add("name", "does not name an earlier item; list each item before the items that use it");
       if (usesOthers)
-        fields.add("name", "uses other items itself, and uses cannot be nested; list those items instead");
+        fields.add("name", "is a bundle itself, and bundles cannot be nested; list its components instead");
       if (units < 1 || units > quantityMax) fields.add("units", `must be from 1 to ${quantityMax}`);
       names.push(name);
       return { item: { kind: "name", name }, units } as const;

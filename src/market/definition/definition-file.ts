@@ -23,21 +23,21 @@ export type ParsedDefinition =
   | { readonly ok: true; readonly definition: MarketDefinition }
   | { readonly ok: false; readonly problems: readonly DefinitionProblem[] };
 
-/** Parse the definition of a new market. `value` is parsed JSON. */
+/** Parses and validates the definition of a new market. `value` is the market file, parsed as JSON. */
 export function parseDefinition(value: unknown): ParsedDefinition {
   const problems: DefinitionProblem[] = [];
   const definition = readMarket(value, moneyIn, problems);
-  // Validation expects correct types. The placeholder for a value of the wrong type must not be reported a second
-  // time.
+  // Validate only if reading found no problems. Otherwise the placeholders for values of a wrong type would be reported
+  // again.
   if (problems.length === 0)
     problems.push(...validateDefinition(definition), ...validateNewDefinition(definition));
   return problems.length === 0 ? { ok: true, definition } : { ok: false, problems };
 }
 
 /**
- * Whether the market was bootstrapped with the file `value` (parsed JSON). An earlier version may have stored texts that
- * were not cleaned, or an unknown currency; the same file must still match. Pass `hash`, the hash of the whole
- * definition, if `market` has only the first items.
+ * Whether the market file `value` (parsed JSON) is the one that `market` was created from. It must match even if an
+ * earlier release stored its texts without normalising them, or allowed an unknown currency. If `market` has only the
+ * first items, pass the hash of its whole definition as `hash`.
  */
 export function isDefinitionOf(market: MarketDefinition, value: unknown, hash?: Hash128): boolean {
   const problems: DefinitionProblem[] = [];
@@ -156,7 +156,7 @@ function readItem(fields: Fields, money: Money, stock: StockReader, defaults?: I
   return Object.keys(terms).length === 0 ? item : { ...item, terms };
 }
 
-/** A sku is not trimmed: spaces in a code may be significant. */
+/** Reads an item's SKU without trimming it, because spaces in a code may be significant. */
 function readSku(fields: Fields): string {
   const value = fields.get("sku");
   if (typeof value === "string") return value.normalize("NFC");

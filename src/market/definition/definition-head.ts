@@ -4,10 +4,13 @@
  */
 import type { MarketDefinition } from "./definition.ts";
 
-/** Items per bootstrap command. With the longest texts they take 2 MB. */
+/** The number of items in one bootstrap command. Even with the longest allowed texts, that is only 2 MB. */
 export const itemsPerBootstrapCommand = 1_000;
 
-/** Returns the definition itself if it has at most `itemsMax` items. */
+/**
+ * Cuts a definition down to its first `itemsMax` items, and records the total in `itemCount`. A smaller definition is
+ * returned unchanged.
+ */
 export function definitionHead(
   definition: MarketDefinition,
   itemsMax: number = itemsPerBootstrapCommand,

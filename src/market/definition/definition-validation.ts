@@ -1,8 +1,7 @@
 /**
- * Validates market definitions beyond their types. The same rules apply to market files, where each problem is
- * reported with its path, and to log entries, where any problem means that the entry is damaged. So these rules
- * must never become stricter, nor depend on the version of Node. Rules for new markets only are in
- * `validateNewDefinition`.
+ * Validates market definitions beyond their types. The same checks apply to market files, where each problem is
+ * reported with its path, and to log entries, where any problem means that the entry is damaged. So these checks must
+ * never become stricter, nor depend on the version of Node. Checks for new markets only are in `validateNewDefinition`.
  */
 
 import { hasRepeatedName } from "../items/item-links.ts";
@@ -31,7 +30,7 @@ export interface DefinitionProblem {
 export const problemsMax = 1_000;
 
 export function tooManyItems(count: number): string {
-  return `has ${count} items, and a market begins with at most ${requestLimits.itemsMax}; leave some out`;
+  return `has ${count} items, but a new market may have at most ${requestLimits.itemsMax}; leave some out`;
 }
 
 /** Resource names that would collide with the API's own URLs. */
@@ -46,21 +45,24 @@ const reservedResources: ReadonlySet<string> = new Set([
   "openapi.json",
 ]);
 
-/** Resource names that collide with newer API routes. In an older market with such a name, the path still serves the items. */
+/**
+ * Resource names that collide with API routes added in later releases. A new market cannot use them. In an older market
+ * that does, the path still serves the items.
+ */
 const laterResources: ReadonlySet<string> = new Set(["changes", "holds", "webhooks", "customers", "docs"]);
 
 const reserved = "is reserved by the API; choose another name";
 const resourceCharacters = 32;
 const restockTicksMax = 30 * 24 * 60 * 60;
 /**
- * A restock may change every item in one command. With ten times as many items, replicas are busy for so long that
- * they miss heartbeats, and elections follow one another.
+ * Maximum number of initial items of a market with a restock rule. A restock may change every item in one command. With
+ * ten times as many items, replicas are busy for so long that they miss heartbeats and keep electing new leaders.
  */
 export const restockedItemsMax = 100_000;
 
 /**
- * Maximum size of the items' stock data in one bootstrap command, which must fit into a log entry: about 25 locations
- * for each item.
+ * Maximum characters of locations, components and options in the items of one bootstrap command, which must fit into a
+ * log entry. That allows about 25 locations per item.
  */
 const stockCharactersMax = 600_000;
 
@@ -112,7 +114,7 @@ function checkItem(problems: Problems, path: string, item: ItemDefinition): void
   if (item.hasNoStock && (!item.uses?.length || item.quantity > 0 || item.stocks !== undefined))
     problems.add(
       `${path}.uses`,
-      "must not be empty for an item without a stock of its own, which has no units",
+      "is empty, or the item has units; an item without its own stock must have components and no quantity",
     );
   const locations = item.stocks?.map(({ location }) => location);
   if (locations !== undefined && hasRepeatedName([defaultLocation, ...locations]))
@@ -139,11 +141,12 @@ function checkItems(problems: Problems, definition: MarketDefinition): void {
     const folded = foldName(item.name);
     const first = firstPaths.get(folded);
     if (first === undefined) firstPaths.set(folded, path);
-    else problems.add(`${path}.name`, `is the name of ${first} too (A–Z and a–z count as equal); rename one`);
+    else
+      problems.add(`${path}.name`, `repeats the name of ${first} (A–Z and a–z count as equal); rename one`);
     if (item.sku === undefined) continue;
     const owner = skus.get(item.sku);
     if (owner === undefined) skus.set(item.sku, path);
-    else problems.add(`${path}.sku`, `is the sku of ${owner} too; give each item its own sku`);
+    else problems.add(`${path}.sku`, `repeats the sku of ${owner}; give each item its own sku`);
   }
 }
 
@@ -167,7 +170,7 @@ function checkLimits(problems: Problems, definition: MarketDefinition): void {
     problems.add("restock.when", "must be less than restock.to, or nothing is ever restocked");
 }
 
-/** All problems of a definition; empty if it is valid. */
+/** Returns all problems of a market's definition, or an empty list if it is valid. */
 export function validateDefinition(definition: MarketDefinition): readonly DefinitionProblem[] {
   const problems = new Problems();
   problems.add("name", withAdvice(textProblem(definition.name)));
@@ -182,12 +185,12 @@ export function validateDefinition(definition: MarketDefinition): readonly Defin
   if (hasRepeatedName([defaultLocation, ...(definition.locations ?? []).map(({ name }) => name)]))
     problems.add(
       "locations",
-      `has a name twice, or "${defaultLocation}", which every market has; name each once`,
+      `repeats a name, or lists the built-in location "${defaultLocation}"; remove that entry`,
     );
   return problems.found;
 }
 
-/** Additional problems that only a new market's definition is checked for. */
+/** Returns the additional problems that make a definition invalid for a new market, but not for an existing one. */
 export function validateNewDefinition(definition: MarketDefinition): readonly DefinitionProblem[] {
   const { name, resource, currency, items, restock } = definition;
   const problems = new Problems();
@@ -195,7 +198,7 @@ export function validateNewDefinition(definition: MarketDefinition): readonly De
   if (restock !== undefined && items.length > restockedItemsMax)
     problems.add(
       "restock",
-      `is for markets that begin with at most ${restockedItemsMax} items, and this one has ${items.length}; leave it out`,
+      `is allowed only for markets with at most ${restockedItemsMax} initial items, but this one has ${items.length}; leave it out`,
     );
   if (/^[A-Z]{3}$/.test(currency) && !isCurrency(currency))
     problems.add("currency", "is not a current ISO 4217 code, such as USD, EUR or JPY");

@@ -18,7 +18,7 @@ const file = {
   ],
 };
 
-test("a market file becomes a definition, with defaults and decimal prices", () => {
+test("parsing a market file fills in defaults, and converts decimal prices to minor units", () => {
   const parsed = parseDefinition({ ...file, restock: { every: 10, when: 0, to: 5 }, maxPerOrder: 3 });
   assert.deepEqual(parsed, {
     ok: true,
@@ -37,7 +37,7 @@ test("a market file becomes a definition, with defaults and decimal prices", () 
   });
 });
 
-test("an item in a market file may have terms of sale, which are validated", () => {
+test("an item's limits and sale dates in a market file are parsed, and each invalid one is reported", () => {
   const terms = { maxPerOrder: 4, maxPerCustomer: 2, availableFrom: "2027-03-01T10:00+01:00", unit: "box" };
   const parsed = parseDefinition({ ...file, items: [{ ...file.items[0], ...terms }] });
   assert.ok(parsed.ok);
@@ -54,20 +54,20 @@ test("an item in a market file may have terms of sale, which are validated", () 
   );
 });
 
-test("a new market's item path must not collide with an API route", () => {
+test("a market file is rejected if its `resource` is the name of an API route, such as `orders`", () => {
   for (const resource of ["orders", "holds", "changes"]) {
     const parsed = parseDefinition({ ...file, resource });
     assert.ok(!parsed.ok && parsed.problems[0]?.path === "resource", resource);
   }
 });
 
-test("an item's sku is stored without normalisation", () => {
+test("an item's SKU in a market file keeps its leading and repeated spaces", () => {
   const parsed = parseDefinition({ ...file, items: [{ ...file.items[0], sku: " 0042  7" }] });
   assert.ok(parsed.ok);
   assert.equal(parsed.definition.items[0]?.sku, " 0042  7");
 });
 
-test("names and titles of a market file are cleaned and normalised", () => {
+test("names and titles in a market file lose superfluous white space, and are normalised to NFC", () => {
   const items = [{ name: " A\u0308pfel  rot\n", title: "Rote\u00a0A\u0308pfel", priceMinor: 1, quantity: 1 }];
   const parsed = parseDefinition({ ...file, items });
   assert.ok(parsed.ok);
@@ -84,9 +84,9 @@ const marketFields =
 const itemFields =
   "name, title, topic, sku, price, priceMinor, quantity, retired, maxPerOrder, maxPerCustomer, availableFrom, availableUntil, hidden, coversBundles, unit, requiresShipping, product, options, uses, locations";
 
-/** Every kind of mistake. The message says where it is, what is wrong, and what is right. */
+/** Invalid market files, each with the problems that parsing must report. */
 const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: string[]]>> = {
-  "no object": [
+  "a number instead of an object": [
     7,
     " must be an object",
     "name is missing; give a text",
@@ -105,12 +105,12 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     { ...file, restock: { every: 1, when: 0, to: 5, at: 1 } },
     "restock.at is not a known field; leave it out or correct its spelling (known: every, when, to)",
   ],
-  "a number for a text": [{ ...file, name: 7 }, "name must be a text"],
-  "a text for a number": [
+  "a number as its name": [{ ...file, name: 7 }, "name must be a text"],
+  "a string as a quantity": [
     { ...file, items: [{ ...rose, quantity: "3" }] },
     `items[0].quantity ${aCount}; write 3 without quotes`,
   ],
-  "an item that is none": [
+  "an item that is not an object": [
     { ...file, items: ["Rose"] },
     "items[0] must be an object",
     "items[0].name is missing; give a text",
@@ -126,11 +126,11 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     { ...file, items: [{ ...rose, title: "a\nb" }] },
     `items[0].title has a control character; ${aText}`,
   ],
-  "half a character": [
+  "half of a surrogate pair": [
     { ...file, items: [{ ...rose, topic: "\ud800" }] },
     `items[0].topic has half of a surrogate pair; ${aText}`,
   ],
-  "a name of nothing but a space": [
+  "a name of only white space": [
     { ...file, items: [{ ...rose, name: "\u00a0 " }] },
     `items[0].name is empty; ${aText}`,
   ],
@@ -144,17 +144,17 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     },
     "items[0].name has the invisible character U+200B ZERO WIDTH SPACE; delete it",
     "items[0].title has the invisible character U+FEFF ZERO WIDTH NO-BREAK SPACE; delete it",
-    "items[1].name cannot stand in a URL; choose a name with another character",
+    "items[1].name cannot be used in a URL path; choose a name other than . or ..",
   ],
   "a name that differs in white space only": [
     { ...file, items: [rose, { ...rose, name: " Rose" }] },
-    "items[1].name is the name of items[0] too (A–Z and a–z count as equal); rename one",
+    "items[1].name repeats the name of items[0] (A–Z and a–z count as equal); rename one",
   ],
   "a name of digits": [
     { ...file, items: [{ ...rose, name: "42" }] },
-    "items[0].name is all digits, which would be an item's id; choose a name with another character",
+    "items[0].name is all digits, which would be read as an item's id; add a letter or another character",
   ],
-  "skus that are none": [
+  "invalid SKUs": [
     {
       ...file,
       items: [
@@ -171,7 +171,7 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     { ...file, items: [{ ...rose, sku: 4006381333931 }] },
     "items[0].sku must be a text: write it in quotes, with all its zeros",
   ],
-  "a sku twice": [
+  "a duplicate SKU": [
     {
       ...file,
       items: [
@@ -179,13 +179,13 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
         { ...rose, name: "b", sku: "0042" },
       ],
     },
-    "items[1].sku is the sku of items[0] too; give each item its own sku",
+    "items[1].sku repeats the sku of items[0]; give each item its own sku",
   ],
-  "a name twice": [
+  "a duplicate name": [
     { ...file, items: [rose, { ...rose, name: "ROSE" }] },
-    "items[1].name is the name of items[0] too (A–Z and a–z count as equal); rename one",
+    "items[1].name repeats the name of items[0] (A–Z and a–z count as equal); rename one",
   ],
-  "prices that are texts": [
+  "prices that are strings": [
     { ...file, items: ["4.50", "4,50", "€ 4,50", "1,234", "cheap"].map((price) => ({ ...rose, price })) },
     "items[0].price is a text; write 4.5 without quotes",
     "items[1].price is a text; write 4.5 without quotes",
@@ -197,11 +197,11 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     { ...file, currency: "JPY", items: [{ ...rose, price: 17.99 }] },
     "items[0].price must be an amount of JPY, such as 1799",
   ],
-  "a currency that there is not": [
+  "an unknown currency code": [
     { ...file, currency: "EUE" },
     "currency is not a current ISO 4217 code, such as USD, EUR or JPY",
   ],
-  "too fine a price": [
+  "a price with too many decimals": [
     { ...file, items: [{ ...rose, price: 1.234 }] },
     "items[0].price must be an amount of USD, such as 17.99",
   ],
@@ -217,7 +217,7 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     { ...file, items: [{ name: "Rose", priceMinor: 1e13, quantity: 1 }] },
     "items[0].priceMinor must be an integer from 0 to 1000000000000",
   ],
-  "both prices": [
+  "both price and priceMinor": [
     { ...file, items: [{ ...rose, priceMinor: 450 }] },
     "items[0].price is given together with priceMinor; give only one of them",
   ],
@@ -225,32 +225,32 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     { ...file, items: [{ name: "Rose", quantity: 1 }] },
     "items[0].price is missing; it must be an amount of USD, such as 17.99",
   ],
-  "sides that are no list": [{ ...file, sides: "buy" }, 'sides must be a list of "buy" and "sell"'],
-  "a side that is none": [{ ...file, sides: ["buy", "rent"] }, 'sides[1] must be "buy" or "sell"'],
-  "a side twice": [{ ...file, sides: ["buy", "buy"] }, "sides names a side twice; name each side once"],
+  "sides that are not a list": [{ ...file, sides: "buy" }, 'sides must be a list of "buy" and "sell"'],
+  "an unknown side": [{ ...file, sides: ["buy", "rent"] }, 'sides[1] must be "buy" or "sell"'],
+  "a duplicate side": [{ ...file, sides: ["buy", "buy"] }, "sides names a side twice; name each side once"],
   "no side": [{ ...file, sides: [] }, 'sides is empty; name "buy", "sell" or both'],
-  "a word of the API's own": [
+  "a resource name that the API reserves": [
     { ...file, resource: "orders" },
     "resource is reserved by the API; choose another name",
   ],
-  "a resource that is no plain word": [
+  "a capital letter in its resource name": [
     { ...file, resource: "Plants" },
     "resource must be a word of 1 to 32 letters a to z",
   ],
-  "a currency that is none": [
+  "a malformed currency code": [
     { ...file, currency: "dollars" },
     "currency must be three letters A to Z, such as USD",
   ],
-  "a bound of nothing": [{ ...file, maxPerOrder: 0 }, "maxPerOrder must be an integer from 1 to 100000000"],
+  "a maxPerOrder of 0": [{ ...file, maxPerOrder: 0 }, "maxPerOrder must be an integer from 1 to 100000000"],
   "a stock beyond maxQuantity": [
     { ...file, maxQuantity: 9 },
     "items[0].quantity is more than maxQuantity, 9; lower the quantity or raise maxQuantity",
   ],
-  "a restock that ends where it starts": [
+  "a restock target equal to its threshold": [
     { ...file, restock: { every: 1, when: 5, to: 5 } },
     "restock.when must be less than restock.to, or nothing is ever restocked",
   ],
-  "a restock that never comes": [
+  "a restock interval of 0": [
     { ...file, restock: { every: 0, when: 0, to: 5 } },
     "restock.every must be an integer from 1 to 2592000",
   ],
@@ -258,7 +258,7 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
     { ...file, maxQuantity: 10, restock: { every: 1, when: 0, to: 11 } },
     "restock.to must be an integer from 1 to 10",
   ],
-  "a restock without its parts": [
+  "an empty restock rule": [
     { ...file, restock: {} },
     `restock.every is missing; it ${aCount}`,
     `restock.when is missing; it ${aCount}`,
@@ -266,7 +266,7 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
   ],
   "too many items": [
     { ...file, items: new Array(requestLimits.itemsMax + 1).fill(rose) },
-    "items has 1000001 items, and a market begins with at most 1000000; leave some out",
+    "items has 1000001 items, but a new market may have at most 1000000; leave some out",
   ],
   "a restock rule for too many items": [
     {
@@ -274,16 +274,16 @@ const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: s
       restock: { every: 10, when: 0, to: 10 },
       items: Array.from({ length: 100_001 }, (_, i) => ({ ...rose, name: `rose ${i}.` })),
     },
-    "restock is for markets that begin with at most 100000 items, and this one has 100001; leave it out",
+    "restock is allowed only for markets with at most 100000 initial items, but this one has 100001; leave it out",
   ],
-  "nothing but mistakes": [
+  "2,000 invalid items": [
     { ...file, items: new Array(2_000).fill({ ...rose, quantity: "many" }) },
     ...Array.from({ length: 1_000 }, (_, i) => `items[${i}].quantity ${aCount}`),
   ],
 };
 
 for (const [what, [value, ...expected]] of Object.entries(mistakes)) {
-  test(`the error for a market file with ${what} names the place, the problem and the valid form`, () => {
+  test(`a market file with ${what} is rejected with a message that says where and what is wrong`, () => {
     const parsed = parseDefinition(value);
     assert.ok(!parsed.ok);
     assert.deepEqual(
@@ -293,7 +293,7 @@ for (const [what, [value, ...expected]] of Object.entries(mistakes)) {
   });
 }
 
-test("the file of a market that an earlier version bootstrapped still matches it", () => {
+test("a market file that is no longer valid for new markets still matches the market that an earlier release created from it", () => {
   const item = { priceMinor: 1_799, quantity: 1 };
   const bootstrapped: MarketDefinition = {
     name: "old  shop",
@@ -314,7 +314,7 @@ test("the file of a market that an earlier version bootstrapped still matches it
   assert.ok(!parseDefinition({ ...head, items }).ok);
 });
 
-test("amounts of a new market have the decimals of its currency; older markets keep theirs", () => {
+test("a new market uses its currency's ISO decimals, and an older market keeps the decimals that it was created with", () => {
   const parsed = parseDefinition({ ...file, currency: "CLF", items: [{ ...rose, price: 1.2345 }] });
   assert.ok(parsed.ok);
   assert.equal(parsed.definition.items[0]?.priceMinor, 12_345);

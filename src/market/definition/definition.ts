@@ -1,7 +1,7 @@
 /**
- * The definition of a market: its name, its rules and its initial items. The definition is in the log's first
- * command, so every replica bootstraps the same market. Later starts compare its hash with that of the file they were
- * given.
+ * The definition of a market: its name, its settings and its initial items. The definition is in the log's first
+ * command, so every replica bootstraps the same market. At later starts, its hash is compared with that of the market
+ * file that the process was given.
  */
 
 import type { ProductRequest, UsesRequest } from "../items/item-links.ts";
@@ -9,7 +9,10 @@ import { defaultLocation } from "../items/item-stock.ts";
 import type { ItemTerms } from "../items/item-terms.ts";
 import { foldName } from "../values/names.ts";
 
-/** The customer's side: a buy takes stock out of the market, a sell adds to it. */
+/**
+ * The direction of an order, as the customer sees it: `buy` takes units out of the market's stock, and `sell` adds to
+ * it.
+ */
 export type Side = "buy" | "sell";
 
 export interface ItemDefinition {
@@ -23,14 +26,14 @@ export interface ItemDefinition {
   readonly priceMinor: number;
   /** The stock at the location `default`. */
   readonly quantity: number;
-  /** Supported since rules version 4. */
+  /** The item's terms of sale, such as limits and sale dates. Supported since rules version 4. */
   readonly terms?: ItemTerms;
   /** This and the following fields are supported since rules version 7. */
   readonly product?: ProductRequest;
   readonly uses?: UsesRequest;
-  /** Allowed only for an item that has `uses` and no units. */
+  /** Set for a bundle that has only components, and no stock of its own. It requires `uses`, and a quantity of 0. */
   readonly hasNoStock?: true;
-  /** The units at other locations. */
+  /** The stock at locations other than `default`. */
   readonly stocks?: readonly { readonly location: string; readonly quantity: number }[];
 }
 
@@ -61,18 +64,18 @@ export interface RestockRule {
   readonly to: number;
 }
 
-/** The default terms of new items and sales. */
+/** The default settings for new items and new sales. */
 export interface ItemDefaults {
   readonly requiresShipping: boolean;
   readonly coversBundles?: true;
-  /** The `unitsPerBuyer` of a sale whose items have no limit. */
+  /** The default `unitsPerBuyer` of a new sale whose items have no purchase limit. */
   readonly saleUnitsPerBuyer?: number;
 }
 
 export interface MarketDefinition {
   /** `stocks`, `toys`, `books`, or a name that the operator chose. */
   readonly name: string;
-  /** The path segment in URLs: `GET /<resource>/<name>`. */
+  /** The path segment under which the API serves items: `GET /<resource>/<name>`. */
   readonly resource: string;
   /** An ISO 4217 code. */
   readonly currency: string;

@@ -1,4 +1,7 @@
-/** The terms that a bundle inherits from the items that it uses, if these have `coversBundles`. */
+/**
+ * Computes the sale dates and purchase limits that a bundle inherits from those of its components that set
+ * `coversBundles`.
+ */
 import { present } from "../../lib/assert.ts";
 import type { ItemLinks } from "./item-links.ts";
 import { type ItemTerms, type StoredTerms, stricterTerms } from "./item-terms.ts";
@@ -16,11 +19,14 @@ type Use = NonNullable<ItemLinks["uses"]>[number];
 export const coversBundles = ({ terms, links }: ItemWithTerms): boolean =>
   (terms?.coversBundles ?? links?.product?.terms?.coversBundles) === true;
 
-/** The item's terms together with those of its product. */
+/** Combines an item's own terms of sale with those of its product. */
 const directTerms = ({ terms = {}, links }: ItemWithTerms): ItemTerms =>
   links?.product?.terms === undefined ? terms : stricterTerms(terms, links.product.terms);
 
-/** Only dates and limits are inherited, because an item that is sold only in bundles is often retired or hidden. */
+/**
+ * Returns the terms of sale that a bundle can inherit from this component: only dates and limits. `retired` and
+ * `hidden` are left out, because an item that is sold only in bundles often has them.
+ */
 export function inheritableTerms(item: ItemWithTerms): ItemTerms | undefined {
   const { maxPerOrder, maxPerCustomer, availableFrom, availableUntil } = directTerms(item);
   if ((maxPerOrder ?? maxPerCustomer ?? availableFrom ?? availableUntil) === undefined) return undefined;
@@ -28,11 +34,17 @@ export function inheritableTerms(item: ItemWithTerms): ItemTerms | undefined {
   return Object.fromEntries(all.filter(([, value]) => value !== undefined));
 }
 
-/** The terms that the item imposes on its bundles, with limits in its own units. */
+/**
+ * Returns the sale dates and limits that this component imposes on its bundles, if any. The limits are in units of the
+ * component.
+ */
 export const coveringTerms = (item: ItemWithTerms): ItemTerms | undefined =>
   coversBundles(item) ? inheritableTerms(item) : undefined;
 
-/** All terms of the item, with inherited limits converted to its units. `covering` gives the `coveringTerms` of a used item. */
+/**
+ * Returns all terms of sale of an item: its own, its product's and its components'. A component's limits are converted
+ * to units of the bundle. `covering` returns a component's `coveringTerms`.
+ */
 export function withInheritedTerms(
   item: ItemWithTerms,
   covering: (use: Use) => ItemTerms | undefined,
@@ -51,7 +63,10 @@ export function withInheritedTerms(
   return terms;
 }
 
-/** Returns all terms that apply to a stored item. `items` lists all stored items in order of id. */
+/**
+ * Returns all terms of sale that apply to a stored item, including inherited ones. `items` lists all stored items in
+ * order of id.
+ */
 export const effectiveTerms = (items: readonly ItemWithTerms[], item: ItemWithTerms): ItemTerms =>
   withInheritedTerms(item, ({ id }) => coveringTerms(present(items[id - 1], "a used item")));
 

@@ -1,13 +1,16 @@
 /**
- * Identifies the items of a claim, which acknowledges their cache invalidation in advance (protocol/lease.ts). The
- * leader and the front-end must agree exactly on which items a claim includes, so both use `isClaimed`, and neither
- * resolves a name as an order does.
+ * A claim is a front-end's acknowledgement in advance that it has stopped serving some items from its cache
+ * (protocol/lease.ts). The leader and the front-end must agree exactly on which items a claim includes. So both use
+ * `isClaimed`, and neither resolves a name in the way that an order does.
  */
 import type { ItemId } from "../../lib/units.ts";
 import { foldName } from "../values/names.ts";
 import type { ItemReference } from "./item-reference.ts";
 
-/** An item's id, or its case-folded name. A front-end often does not know the id of an item that is ordered. */
+/**
+ * Identifies an item in a claim: by its id, or by its case-folded name, because a front-end often does not know the id
+ * of an ordered item.
+ */
 export type ClaimKey = ItemId | string;
 
 export interface ClaimableItem {

@@ -3,7 +3,10 @@ interface Limits {
   readonly maxPerCustomer?: number | undefined;
 }
 
-/** Returns the most units that one order may take of any limited item, or undefined if no item has a limit. */
+/**
+ * Returns the highest purchase limit among these items, taking each item's stricter one of `maxPerOrder` and
+ * `maxPerCustomer`. Returns undefined if no item has a limit.
+ */
 export function greatestLimit(items: readonly Limits[]): number | undefined {
   let greatest = 0;
   for (const { maxPerOrder = Number.POSITIVE_INFINITY, maxPerCustomer = Number.POSITIVE_INFINITY } of items) {

@@ -1,4 +1,4 @@
-/** What links an item to others: the product of which it is a variant, and the items whose units it uses. */
+/** An item's links to other items: the product of which it is a variant and, for a bundle, its components (`uses`). */
 import type { Described } from "../../lib/codec.ts";
 import { checked, constant, integer, list, optional, record, varint } from "../../lib/codec.ts";
 import { existingItemId, itemName, itemText } from "../values/field-codecs.ts";
@@ -9,7 +9,7 @@ import { itemTerms, storedTerms } from "./item-terms.ts";
 
 const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
 
-/** Names are compared ignoring the case of A–Z. */
+/** Whether a name occurs twice, ignoring the case of A–Z. */
 export const hasRepeatedName = (names: readonly string[]): boolean =>
   new Set(names.map(foldName)).size < names.length;
 
@@ -26,12 +26,12 @@ const options = checked(
 
 export const productName = itemText("a product");
 
-/** The product that an item is to join. */
+/** The product that a request makes an item a variant of. */
 export const productRequest = record("a product", {
   name: productName,
   /** If absent, the item keeps its current options. */
   options: optional(1, options),
-  /** These terms apply only if the item is the product's first variant. */
+  /** The product's terms of sale. They are used only if this item is its first variant. */
   terms: optional(2, itemTerms),
 });
 export type ProductRequest = Described<typeof productRequest>;
@@ -48,11 +48,12 @@ export const usesRequest = list(
 export type UsesRequest = Described<typeof usesRequest>;
 
 /**
- * `own`, and the `name`, `hidden` and `terms` of `uses`, are filled in only for readers (`shownRow` in item-stock.ts).
- * Stored rows lack them, so editing a component changes no bundle's row.
+ * An item's product and components. The field `own`, and each component's `name`, `hidden` and `terms`, are added only
+ * when a row is read for the API (`shownRow` in item-stock.ts). Stored rows lack them, so editing a component changes
+ * no bundle's row.
  */
 export const itemLinks = record("an item's links", {
-  /** Each variant has a copy of its product's terms, because catalogs and caches know only items. */
+  /** Each variant has a copy of its product's terms of sale, because catalogs and caches store only items. */
   product: optional(1, record("a product", { name: productName, options, terms: optional(1, storedTerms) })),
   uses: optional(
     2,

@@ -13,7 +13,7 @@ const items = fc.array(
   },
 );
 
-test("pages of a ranking contain each matching item once, in order, however small they are", () => {
+test("paging through a sorted item list returns each matching item once and in order, for any page size", () => {
   const orders = fc.constantFrom<ItemOrder>("id", "name", "stock", "sales");
   fc.assert(
     fc.property(
@@ -47,7 +47,7 @@ test("pages of a ranking contain each matching item once, in order, however smal
   );
 });
 
-test("ranking items can be paused, and can filter by text", () => {
+test("a sorted item list with a text filter gives the right page when its computation is paused and resumed", () => {
   const definitions = Array.from({ length: 5_000 }, (_, i) => {
     return { name: `${i % 2 ? "odd" : "even"} ${i}`, priceMinor: 1, quantity: 5_000 - i };
   });

@@ -1,6 +1,6 @@
 /**
- * Lists items by name, stock or sales. No index is kept for this: a page takes one pass over all items, which is done in
- * short steps. Stocks change meanwhile, so a page may mix values of different moments.
+ * Lists items sorted by name, stock or sales. No index is kept for this: computing a page takes one pass over all
+ * items, in short steps. Stocks can change between steps, so a page may mix values from different moments.
  */
 import type { ItemId } from "../../lib/units.ts";
 import { type ItemFilter, ItemSearch, isListedIn } from "./item-search.ts";
@@ -14,7 +14,7 @@ export interface ItemRankingQuery extends Omit<ItemFilter, "after"> {
   readonly sort: ItemOrder;
   /** Selects only items of which at most this many units can be bought. */
   readonly maxQuantity?: number;
-  /** Selects only items after this one in the same order. */
+  /** Selects only items that sort after this position, for fetching the next page. */
   readonly after?: ItemRank;
 }
 
@@ -53,7 +53,7 @@ export class ItemRanking<I extends RankedItem> {
   readonly #search: ItemSearch<I> | undefined;
   #candidates: readonly I[] | undefined;
   #next = 0;
-  /** The first items of the list so far. */
+  /** The best-ranked items found so far, in order, and at most `limit` of them. */
   readonly #found: Found<I>[] = [];
 
   constructor(table: ItemTable<I>, query: ItemRankingQuery) {
@@ -64,7 +64,9 @@ export class ItemRanking<I extends RankedItem> {
       this.#search = new ItemSearch(table, { ...filter, limit: Number.POSITIVE_INFINITY });
   }
 
-  /** Returns `undefined` if it paused because `isTimeUp` returned true; call it again to continue. */
+  /**
+   * Computes the page. Returns `undefined` if it paused because `isTimeUp` returned true; call it again to continue.
+   */
   run(isTimeUp: () => boolean = () => false): I[] | undefined {
     this.#candidates ??= this.#search === undefined ? this.table.items : this.#search.run(isTimeUp);
     if (this.#candidates === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** An item as a caller named it. */
+/** How a request refers to an item: by name, id or SKU. */
 import { DecodeError } from "../../lib/bytes.ts";
 import type { Codec } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
@@ -9,7 +9,10 @@ export type ItemReference =
   | { readonly kind: "id"; readonly id: ItemId }
   | { readonly kind: "sku"; readonly sku: string };
 
-/** The flags `byId` and `bySku` say whether the reference is an id, a sku or, without either, a name. */
+/**
+ * Creates a codec for an item reference. `byId` and `bySku` are the flag bits, in the enclosing record, that mark an id
+ * or a SKU. Without either, the reference is a name.
+ */
 export function itemReference(byId: number, bySku: number): Codec<ItemReference> {
   const sku = text("a sku");
   return {
@@ -29,7 +32,7 @@ export function itemReference(byId: number, bySku: number): Codec<ItemReference>
   };
 }
 
-/** The reference as the caller wrote it. */
+/** Returns the name, SKU or id of an item reference as the caller wrote it, for use in a refusal. */
 export function referenceText(reference: ItemReference): string {
   if (reference.kind === "sku") return reference.sku;
   return reference.kind === "name" ? reference.name : String(reference.id);

@@ -30,7 +30,7 @@ function add(table: ItemTable<NamedItem>, name: string, { title, topic }: Texts 
   });
 }
 
-test("a search ignores case in every script, and sees changes", () => {
+test("an item search ignores case in any script, and reflects later changes to the items", () => {
   const table = emptyItemTable<NamedItem>();
   const find = (filter: Partial<ItemFilter>) =>
     selectItems(table, { limit: 9, ...filter }).map(({ name }) => name);
@@ -70,8 +70,8 @@ function plainly(table: ItemTable<NamedItem>, filter: ItemFilter): NamedItem[] {
 }
 
 /**
- * Few characters, so that there are many matches: of one, two and three bytes, a surrogate pair, and some with
- * another normal form.
+ * Random texts from a small alphabet, so that searches often match. It has characters of one, two and three bytes, a
+ * surrogate pair, and some that normalisation changes.
  */
 const text = (maxLength: number) =>
   fc
@@ -113,7 +113,7 @@ test("a search finds the same items as a simple reference implementation", () =>
   );
 });
 
-test("a paused search returns results that match the items at the time when it finishes", () => {
+test("an item search that pauses while items change returns the matches as of the moment it finishes", () => {
   const manyBlocks = 40;
   const change = fc.record({ at: fc.nat(manyBlocks * itemsPerBlock - 1), texts });
   fc.assert(

@@ -31,20 +31,23 @@ export const isListedIn = (
   item: NamedItem,
 ): boolean => isRetired(item) === retired && !(isPublic && isHidden(item));
 
-/** Blocks searched between two calls of `isTimeUp`: half a millisecond if all of them must be built first. */
+/**
+ * The number of blocks searched between two calls of `isTimeUp`. That takes half a millisecond, even if all of them
+ * must be built first.
+ */
 const blocksPerTimeCheck = 16;
 
 /**
- * A search that can pause while the table changes. The result is still consistent with the moment in which the
- * search ends, because blocks that changed in the meantime are searched again.
+ * An item search that can pause while the table changes. Its result is correct for the moment at which it finishes,
+ * because blocks of items that changed in the meantime are searched again.
  */
 export class ItemSearch<I extends NamedItem> {
   readonly table: ItemTable<I>;
   readonly #filter: ItemFilter;
   readonly #query: TextQuery | undefined;
   /**
-   * The blocks searched so far and the matching items of each, starting with the block that has the first item
-   * after `after`.
+   * The blocks searched so far, starting with the one that contains the first id above the filter's `after`. `#matches`
+   * has a bit mask of each block's matching items.
    */
   readonly #blocks: TextBlock[] = [];
   readonly #matches: number[] = [];
@@ -57,7 +60,7 @@ export class ItemSearch<I extends NamedItem> {
   }
 
   /**
-   * The first matching items, ascending by id, in their current state. Returns `undefined` if the search paused
+   * Returns the first matching items, ascending by id, in their current state. Returns `undefined` if the search paused
    * because `isTimeUp` returned true; call it again to continue.
    */
   run(isTimeUp: () => boolean = () => false): I[] | undefined {
@@ -116,7 +119,7 @@ function firstWhere<I>(
   return found;
 }
 
-/** The first matching items, ascending by id. */
+/** Returns the first items that match the filter, ascending by id, without pausing. */
 export function selectItems<I extends NamedItem>(table: ItemTable<I>, filter: ItemFilter): I[] {
   return present(new ItemSearch(table, filter).run(), "the items of a search that does not pause");
 }

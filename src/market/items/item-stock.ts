@@ -1,8 +1,9 @@
 /**
- * Where an item's units are, and how many of them can be bought.
+ * Computes at which locations an item's units are, and how many of them can be bought.
  *
- * An item's `quantity`, `held` and `supplied` are sums over the locations that sell. Its `places` list the locations other
- * than `default`, which has the rest. So an item that is only at `default` stores nothing about locations.
+ * An item's `quantity`, `held` and `supplied` are sums over the locations that sell. Its `places` list the locations
+ * other than `default`, and whatever remains of the sums is at `default`. So an item that is only at `default` stores
+ * nothing about locations.
  */
 import { present } from "../../lib/assert.ts";
 import { type Codec, type Described, flag, list, optional, record, signed, varint } from "../../lib/codec.ts";
@@ -24,16 +25,16 @@ export const perLocation = <T>(codec: Codec<T>, least = 1): Codec<readonly T[]> 
 
 const place = record("an item's units at a location", {
   location: locationName,
-  /** The location does not sell, so the item's totals exclude its units. */
+  /** Set if this location does not sell. The item's totals then exclude its units. */
   isAside: flag(1),
   quantity: varint(),
   held: varint(),
   /**
-   * The item's `supplied` for this location. Units that move between locations count as supplied to one, and removed
-   * from the other.
+   * The net units that the shop has put into stock at this location. A transfer lowers it at the source and raises it
+   * at the destination.
    */
   supplied: signed(2),
-  /** The item's `writtenOff` for this location. */
+  /** The units that were written off at this location. */
   writtenOff: optional(4, varint()),
   /** Sold units that are not shipped yet; absent if there are none. */
   committed: optional(8, varint()),
@@ -45,7 +46,7 @@ const place = record("an item's units at a location", {
 });
 export type Place = Described<typeof place>;
 
-/** An item's units at each location, in the order in which the locations were created. */
+/** An item's units at each location other than `default`, in the order in which the locations were created. */
 export const itemPlaces = perLocation(place);
 
 /** A change of an item's stock. Its initial supply plus all its movements equals its current stock. */
@@ -61,7 +62,7 @@ export interface StockMovement {
   readonly aside?: number;
   /** The change of the sold units that are not shipped yet. */
   readonly committed?: number;
-  /** The change of the location's `displaced`. */
+  /** The change of the units that lie at this location but are booked at another (`displaced`). */
   readonly displaced?: number;
 }
 
@@ -79,10 +80,13 @@ export interface StockedItem {
   readonly places?: readonly Place[] | undefined;
 }
 
-/** The free units of the item's own stock. In a row for readers, `quantity` may differ because of components. */
+/**
+ * Returns the free units of the item's own stock. In a bundle's row for the API, `quantity` may be lower, because its
+ * components limit it.
+ */
 export const ownQuantity = ({ links, quantity }: StockedItem): number => links?.own ?? quantity;
 
-/** The units that customers have: those bought, less cancellations, returns and units that were sold to the market. */
+/** Returns the net units sold to customers: purchases minus cancellations, returns and sell orders. */
 export const unitsSold = (item: StockedItem): number => item.supplied - ownQuantity(item) - (item.held ?? 0);
 
 /** Returns the item's stock at a location, or zeros if it was never there. `location` must be the canonical name. */
@@ -139,8 +143,9 @@ export function stocksOf(item: StockedItem): readonly Place[] {
 }
 
 /**
- * Works like `stocksOf`, but held and committed units count at the location on whose shelf they lie, so none is
- * displaced. A shelf that is short lacks committed units first, and then held ones.
+ * Returns the item's stock at each location like `stocksOf`, but counts held and committed units where they physically
+ * lie, not where they are booked. If a location has fewer units than are booked there, its committed units are reduced
+ * first, and then its held ones.
  */
 export function shelvesOf(item: StockedItem): readonly Place[] {
   const stocks = stocksOf(item);
@@ -156,14 +161,17 @@ export function shelvesOf(item: StockedItem): readonly Place[] {
   });
 }
 
-/** The locations that have units which are booked elsewhere. */
+/** Returns the locations that physically have units of the item which are booked at another location. */
 export const surplusLocations = (item: StockedItem): readonly string[] =>
   stocksOf(item).flatMap(({ location, displaced = 0 }) => (displaced > 0 ? location : []));
 
 const usedItem = (items: readonly StockedItem[], id: number): StockedItem =>
   present(items[id - 1], "a used item");
 
-/** Returns the stocks that one unit of the item draws on, with the units that it takes from each. */
+/**
+ * Returns the stocks that one unit of the item takes from (its own and its components'), with the units taken from
+ * each.
+ */
 export function stocksTaken({ id, links }: Pick<StockedItem, "links"> & { readonly id: ItemId }): readonly {
   readonly id: ItemId;
   readonly units: number;
@@ -171,14 +179,20 @@ export function stocksTaken({ id, links }: Pick<StockedItem, "links"> & { readon
   return [...(links?.hasNoStock ? [] : [{ id, units: 1 }]), ...(links?.uses ?? [])];
 }
 
-/** Returns the units that can be bought. `items` lists all stored items in order of id. */
+/**
+ * Returns how many units of the item can be bought, taking a bundle's components into account. `items` lists all stored
+ * items in order of id.
+ */
 export function availableUnits(items: readonly StockedItem[], { links, quantity }: StockedItem): number {
   if (links?.uses === undefined) return quantity;
   const allowed = links.uses.map(({ id, units }) => Math.floor(usedItem(items, id).quantity / units));
   return Math.min(...allowed, ...(links.hasNoStock ? [] : [quantity]));
 }
 
-/** Converts a stored row for readers, so that a bundle's `quantity` and `changed` take its components into account. */
+/**
+ * Converts a stored item row to what queries return: a bundle's `quantity` and `changed` then take its components into
+ * account.
+ */
 export function shownRow<Row extends StockedItem>(items: readonly StockedItem[], row: Row): Row {
   const { links } = row;
   if (links?.uses === undefined) return row;

@@ -35,6 +35,6 @@ test("a name with superfluous white space finds its item, unless another item ha
   assert.equal(lookUpByCleanName(table, { kind: "id", id: itemId(4) }), undefined);
 });
 
-test("the look-up for orders in the log still finds exact names only", () => {
+test("`lookUpItem`, which replaying old orders relies on, does not ignore superfluous white space in a name", () => {
   assert.equal(lookUpItem(tableOf("FishCo"), { kind: "name", name: "FishCo " }), undefined);
 });

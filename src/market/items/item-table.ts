@@ -13,7 +13,10 @@ import { itemsPerBlock, type TextBlock } from "./text-block.ts";
 /** The fields by which an item is found. */
 export interface NamedItem {
   readonly id: ItemId;
-  /** The canonical spelling. Only `setName` may change it, only `setTexts` the title and the topic, only `setSku` the sku. */
+  /**
+   * The item's canonical name. To keep the indexes right, change `name` only with `setName`, `title` and `topic` only
+   * with `setTexts`, and `sku` only with `setSku`.
+   */
   name: string;
   title: string | undefined;
   topic: string | undefined;
@@ -23,19 +26,19 @@ export interface NamedItem {
   links: ItemLinks | undefined;
 }
 
-/** Whether the item is retired, by its own terms or by those of its product. */
+/** Whether the item or its product is marked as retired. */
 export const isRetired = ({ terms, links }: Partial<NamedItem>): boolean =>
   (terms?.retired ?? links?.product?.terms?.retired) === true;
 
-/** Whether the item is hidden, by its own terms or by those of its product. */
+/** Whether the item or its product is marked as hidden. */
 export const isHidden = ({ terms, links }: Partial<Pick<NamedItem, "terms" | "links">>): boolean =>
   (terms?.hidden ?? links?.product?.terms?.hidden) === true;
 
-/** Whether the item requires shipping, by its own terms or by those of its product. */
+/** Whether the item or its product is marked as requiring shipping. */
 export const requiresShipping = ({ terms, links }: Partial<Pick<NamedItem, "terms" | "links">>): boolean =>
   (terms?.requiresShipping ?? links?.product?.terms?.requiresShipping) === true;
 
-/** Ids are dense from 1, and names are unique. Items are never removed. */
+/** The items and their indexes. Ids count from 1 without gaps, names are unique, and items are never removed. */
 export interface ItemTable<I extends NamedItem> {
   /** The item with id `i` is at index `i - 1`. */
   readonly items: I[];
@@ -49,8 +52,8 @@ export interface ItemTable<I extends NamedItem> {
   /** Maps each component's id to the ids of the bundles that use it, in no particular order. */
   readonly users: Map<ItemId, Set<ItemId>>;
   /**
-   * Search blocks of 32 items each (item-search.ts). A block is built when it is first searched, and again after
-   * one of its texts has changed. Changes of price or stock do not affect it.
+   * The searchable texts of the items, in blocks of 32 items (item-search.ts). A block is built when it is first
+   * searched, and again after one of its texts has changed. Changes of price or stock do not affect it.
    */
   readonly textBlocks: (TextBlock | undefined)[];
 }
@@ -67,7 +70,7 @@ export function emptyItemTable<I extends NamedItem>(): ItemTable<I> {
   };
 }
 
-/** `expected` is the number of items that will be added. */
+/** Removes all items. `expected` is the number of items that will be added next, for sizing the name index. */
 export function clearItemTable<I extends NamedItem>(table: ItemTable<I>, expected = 0): void {
   table.items.length = 0;
   table.itemsByName.clear(expected);
@@ -164,7 +167,7 @@ export function setSku<I extends NamedItem>(table: ItemTable<I>, item: I, sku: s
 }
 
 /**
- * Find an item by id, sku, or name, ignoring the case of A–Z. Orders in the log depend on this function, so its
+ * Finds an item by id, SKU or name, ignoring the case of A–Z. Replaying old orders depends on this function, so its
  * results must never change.
  */
 export function lookUpItem<I extends NamedItem>(
@@ -177,8 +180,8 @@ export function lookUpItem<I extends NamedItem>(
 }
 
 /**
- * Find an item by its exact name, or else by the name without superfluous white space. The exact name comes first,
- * because items from before names were cleaned may contain such white space and would otherwise be unreachable.
+ * Finds an item like `lookUpItem`, and otherwise tries the name without superfluous white space. The exact name comes
+ * first, because items from earlier releases may have such white space in their names.
  */
 export function lookUpByCleanName<I extends NamedItem>(
   table: ItemTable<I>,

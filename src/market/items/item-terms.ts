@@ -1,4 +1,4 @@
-/** The terms on which items are sold: their encoding, and how they change. */
+/** An item's terms of sale, such as purchase limits and sale dates: their encoding, and how edits change them. */
 import type { Described, Fields } from "../../lib/codec.ts";
 import { boolean, checked, constant, integer, nullable, optional, record, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
@@ -6,7 +6,7 @@ import { itemText } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import { correctionsSince, integritySince } from "../versions.ts";
 
-/** The terms on which an item is sold. Those that are absent do not apply. */
+/** An item's terms of sale. An absent field imposes no restriction. */
 export interface ItemTerms {
   /** The item cannot be ordered, and is missing from lists. */
   readonly retired?: true;
@@ -51,14 +51,14 @@ export const itemTerms = checked(record("terms", fields), notEmpty);
 export const storedTerms = checked(
   record("terms", {
     ...fields,
-    /** The position since which the units of each customer are counted: when the item first had `maxPerCustomer`. */
+    /** The position from which purchases count towards `maxPerCustomer`: the command that first set that limit. */
     countedSince: optional(64, varint<Position>()),
   }),
   notEmpty,
 );
 export type StoredTerms = Described<typeof storedTerms>;
 
-/** `null` removes a term. */
+/** An edit of an item's terms of sale. An absent field stays as it is, and `null` removes it. */
 export const termsChange = record("a change of terms", {
   retired: optional(1, nullable(constant(true))),
   maxPerOrder: optional(2, nullable(limit)),
@@ -73,7 +73,10 @@ export const termsChange = record("a change of terms", {
 
 export type TermsChange = Described<typeof termsChange>;
 
-/** Returns the lowest rules version that supports the newer terms of an item or an edit, or 1 if it has none of them. */
+/**
+ * Returns the lowest rules version that supports the terms of sale in a new item or an edit. Only `hidden`,
+ * `requiresShipping` and `coversBundles` raise it above 1.
+ */
 export function termsSince({
   terms,
   product,
@@ -87,7 +90,7 @@ export function termsSince({
   return has("hidden") || has("requiresShipping") ? integritySince : 1;
 }
 
-/** The item's terms after the change; undefined if there are none. */
+/** Applies an edit to terms of sale. Returns undefined if no field remains. `at` is the current position. */
 export function changedTerms(
   terms: StoredTerms | undefined,
   change: TermsChange & { readonly countedSince?: null },

@@ -28,10 +28,13 @@ export class NameIndex<I extends Named> {
   #slots = new Int32Array(2 * initialSlotCount);
   #size = 0;
   readonly #probesMax: number;
-  /** The items that found no slot within `probesMax`, keyed by folded name. This keeps deliberate collisions cheap. */
+  /**
+   * The items that found no slot within `probesMax` probes, keyed by case-folded name. This keeps look-ups fast even if
+   * names were chosen to collide.
+   */
   readonly #overflow = new Map<string, readonly I[]>();
 
-  /** `items`: the item with id `i` is at index `i - 1`. */
+  /** In `items`, the item with id `i` must be at index `i - 1`. */
   constructor(items: readonly I[], probesMax = 128) {
     this.#probesMax = probesMax;
     this.#items = items;
@@ -53,13 +56,16 @@ export class NameIndex<I extends Named> {
     return this.get(name) !== undefined;
   }
 
-  /** The item must be in `items`. Two items may have the same name for a while. `get` then returns either. */
+  /**
+   * Adds an item, which must already be in `items`. Two items may have the same name for a while; `get` then returns
+   * either.
+   */
   add({ id, name }: I): void {
     if (4 * ++this.#size > this.#slots.length) this.#grow();
     this.#put(id, hashOf(name));
   }
 
-  /** The item must still have the name with which it was added. */
+  /** Removes an item, which must still have the name with which it was added. */
   delete({ id, name }: I): void {
     const slots = this.#slots;
     let at = this.#find(id, hashOf(name));
@@ -80,7 +86,7 @@ export class NameIndex<I extends Named> {
     }
   }
 
-  /** `expected` is the number of items that will be added. */
+  /** Empties the index, and sizes it for `expected` items. */
   clear(expected = 0): void {
     let slots = initialSlotCount;
     while (slots < 2 * expected) slots *= 2;

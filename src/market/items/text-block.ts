@@ -13,29 +13,32 @@ import { searchForm } from "../values/search-text.ts";
 /** The number of items in a block. It equals the number of bits in the result of `matchingItems`. */
 export const itemsPerBlock = 32;
 
-/** The texts by which an item is found. */
+/** The fields of an item that a search looks at. */
 export interface SearchedTexts {
   readonly name: string;
   readonly title: string | undefined;
   readonly topic: string | undefined;
 }
 
-/** Immutable: a change of a text replaces the block. */
+/**
+ * The search index of up to 32 items. It is immutable: when an item's name, title or topic changes, the block is
+ * rebuilt.
+ */
 export interface TextBlock {
-  /** Each item's name and title, in their search form. */
+  /** The names and titles of all items, normalised by `searchForm` and joined with separators. */
   readonly texts: string;
   readonly topics: string;
   /** The block's Bloom filter. Its number of bits is a power of two. */
   readonly signature: Uint32Array;
 }
 
-/** The conditions of a search, prepared once. */
+/** A search's text and topic, normalised and hashed once for all blocks. */
 export interface TextQuery {
   /** A part of the name or title. */
   readonly part: string | undefined;
   /** The topic, enclosed in separators. */
   readonly topic: string | undefined;
-  /** Hashes whose bits must all be set in the signature. */
+  /** The hashes of the query's character sequences. A block can match only if its Bloom filter has all of them. */
   readonly hashes: readonly number[];
 }
 
@@ -51,8 +54,8 @@ const signatureBitsPerCharacter = 4;
 const signatureBitsMin = 256;
 
 /**
- * The hash of a character sequence, computed from its first character and the hash of the rest (0 if there is
- * none). The upper bits are the well-mixed ones.
+ * Hashes a character sequence, from its first character and the hash of the rest (0 if there is none). Use the result's
+ * upper bits, which are mixed best.
  */
 function hashRun(rest: number, first: number): number {
   return Math.imul((rest ^ (rest >>> 15)) + first + 1, 0x9e37_79b1);
@@ -77,7 +80,7 @@ function addToSignature(signature: Uint32Array, shift: number, text: string): vo
   }
 }
 
-/** Accepts up to `itemsPerBlock` items. */
+/** Builds the search index for up to `itemsPerBlock` items. */
 export function makeTextBlock(items: readonly SearchedTexts[]): TextBlock {
   let texts = separator;
   let topics = separator;
@@ -113,11 +116,15 @@ function hashesOf(text: string): number[] {
   return hashes;
 }
 
-/** Returns `undefined` if no item can match. At least one argument must be given. */
+/**
+ * Prepares a search for the text `q`, a topic, or both. At least one must be given. Returns `undefined` if no item can
+ * match.
+ */
 export function textQuery(q: string | undefined, topic: string | undefined): TextQuery | undefined {
   const part = q === undefined ? undefined : searchForm(q);
   const form = topic === undefined ? undefined : searchForm(topic);
-  // An empty search form cannot match, because no item text consists only of white space or invisible characters.
+  // `part` is empty if `q` has only white space or invisible characters. No name or title consists of those, so nothing
+  // matches.
   if (part === "" || separatorPattern.test(part ?? "") || separatorPattern.test(form ?? "")) return undefined;
   const line = form === undefined ? undefined : separator + form + separator;
   return {
@@ -127,7 +134,7 @@ export function textQuery(q: string | undefined, topic: string | undefined): Tex
   };
 }
 
-/** Bit `i` of the result tells whether item `i` of the block matches. */
+/** Searches a block, and returns a bit mask in which bit `i` is set if item `i` matches. */
 export function matchingItems(block: TextBlock, { part, topic, hashes }: TextQuery): number {
   const { signature } = block;
   const shift = shiftOf(signature);
@@ -140,7 +147,10 @@ export function matchingItems(block: TextBlock, { part, topic, hashes }: TextQue
   return topicMatches & itemsContaining(block.texts, part);
 }
 
-/** Bit `i` tells whether text `i` of `joined` contains `part`, which may begin and end with separators. */
+/**
+ * Returns a bit mask in which bit `i` is set if text `i` of `joined` contains `part`. `part` may begin and end with
+ * separators.
+ */
 function itemsContaining(joined: string, part: string): number {
   let items = 0;
   let item = -1;

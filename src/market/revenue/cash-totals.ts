@@ -1,6 +1,6 @@
 /**
- * Sums a period's shipping, fees, discounts and taxes, and its refunds. Unlike revenue, these sums never change for a
- * past period, so they can be compared with those of a payment provider.
+ * Sums a period's shipping charges, fees, discounts, taxes and refunds. A later refund does not change these sums for a
+ * past period, as it does the revenue. So they can be compared with a payment provider's statements.
  */
 import { type Described, record } from "../../lib/codec.ts";
 import { grandTotal } from "../changes/order-amounts.ts";
@@ -16,7 +16,7 @@ export const cashTotals = record("totals of cash", {
   includedTaxMinor: exactSum,
   /** The refunded amount, including all credit from exchanges. */
   refundedMinor: exactSum,
-  /** The credit that exchanges have spent on their new orders. No money has moved for it. */
+  /** The value of returned units that exchanges have credited to their new orders. No money has moved for it. */
   exchangedMinor: exactSum,
 });
 export type CashTotals = Mutable<Described<typeof cashTotals>>;

@@ -1,6 +1,6 @@
 /**
- * Sums that stay exact. One order may be worth 2^53 − 1 minor units, so two of them would round a sum of numbers, and the
- * error would remain after both are cancelled.
+ * Integer sums that stay exact, by switching to `bigint` when needed. One order may be worth 2^53 − 1 minor units, so
+ * adding two as floating-point numbers would round, and the error would remain after both are cancelled.
  */
 
 import { DecodeError } from "../../lib/bytes.ts";
@@ -20,7 +20,9 @@ export function plus(a: ExactSum, b: ExactSum): ExactSum {
   return toExactSum(BigInt(a) + BigInt(b));
 }
 
-/** Marks a sum that is written as digits. The value is free, because it would otherwise encode −0. */
+/**
+ * The varint that announces a sum written as a string of digits. It is otherwise unused, because it would encode −0.
+ */
 const digitsMarker = 1;
 
 /**

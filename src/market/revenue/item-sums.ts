@@ -1,4 +1,7 @@
-/** Net sales by item. They are passed on and stored as *pieces*: bytes with entries of an item's id, units and revenue. */
+/**
+ * Sums net sales by item. The sums are sent and stored as *pieces*: byte strings whose entries each have an item's id,
+ * units and revenue.
+ */
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { type ExactSum, exactSum, plus } from "./exact-sum.ts";
 
@@ -8,7 +11,10 @@ export interface ItemSum {
   readonly revenueMinor: ExactSum;
 }
 
-/** An item may have several entries in a piece. This encoding is stored in databases, so it must never change. */
+/**
+ * Appends one item's sales to a piece, which may have several entries for the same item. This encoding is stored in
+ * databases, so it must never change.
+ */
 export function writeItemSum(piece: ByteWriter, id: number, units: ExactSum, revenueMinor: ExactSum): void {
   piece.varint(id);
   exactSum.write(piece, units);
@@ -18,7 +24,10 @@ export function writeItemSum(piece: ByteWriter, id: number, units: ExactSum, rev
 /** This bound is far above any item's id. It keeps damaged data from causing a huge allocation. */
 const idLimit = 2 ** 24;
 
-/** Adds up pieces. Ids are dense, and an array is several times faster than a map of 100,000 items. */
+/**
+ * Adds up encoded sales per item. It uses an array indexed by id, which is several times faster than a map of 100,000
+ * items.
+ */
 export class ItemSums {
   /** Two elements for each item id: the units and the revenue. */
   #sums = new Float64Array(0);
@@ -38,7 +47,7 @@ export class ItemSums {
     }
   }
 
-  /** Visits each item whose sums are not both 0, and removes all sums. */
+  /** Calls `visit` for each item with non-zero units or revenue, and resets all sums. */
   drain(visit: (id: number, units: ExactSum, revenueMinor: ExactSum) => void): void {
     for (const id of this.#ids) {
       const units = this.#takeAt(2 * id);

@@ -22,14 +22,14 @@ export const periodBounds = checked(list(varint(), 1, periodsMax + 1, "a number 
 export type PeriodBounds = Described<typeof periodBounds>;
 
 export const revenueReport = record("a report of sales", {
-  /** The position of the state that was summed. */
+  /** The position of the last command that the report includes. */
   position: varint<Position>(),
   periods: list(revenueTotals),
   /** The items with the most revenue, then with the most units, then with the lowest id. Each has its current name. */
   bestSellers: list(
     record("a best seller", { id: varint(), name: string, units: exactSum, revenueMinor: exactSum }),
   ),
-  /** The cash totals of each period. They are sent only to a front-end that asks for it. */
+  /** The cash totals of each period. They are sent only to a front-end that asks for them. */
   cash: optionalAtEnd(list(cashTotals)),
   /** The tax totals. They are sent only to a front-end that asks for them, and only with `cash`. */
   taxes: optionalAtEnd(list(reportedTax)),
@@ -37,7 +37,7 @@ export const revenueReport = record("a report of sales", {
 export type RevenueReport = Described<typeof revenueReport>;
 
 export class RevenueReportBuilder {
-  /** The report's first quarter-hour, and the quarter-hour after its end. */
+  /** The report covers the quarter-hours [`first`, `end`). */
   readonly first: number;
   readonly end: number;
   readonly #bounds: PeriodBounds;
@@ -54,7 +54,7 @@ export class RevenueReportBuilder {
     this.#cash = bounds.slice(1).map(noCash);
   }
 
-  /** The quarter-hour must lie within the report. */
+  /** Returns the index of the report's period that contains this quarter-hour, which must lie within the report. */
   #indexOf(quarter: number): number {
     return firstIndexWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter) - 1;
   }
@@ -80,7 +80,7 @@ export class RevenueReportBuilder {
     this.#items.add(piece);
   }
 
-  /** Ignores the quarter-hours outside the report. */
+  /** Adds these sums to the report, ignoring quarter-hours outside it. */
   add({ quarters, cash, taxes }: RevenueSums): void {
     this.addTaxes(taxes.entries());
     for (const [quarter, totals] of cash)

@@ -1,7 +1,7 @@
 /**
- * What was sold, summed by the quarter of an hour in which each order was placed. In every time zone, hours and days
- * consist of whole quarters. Returns and cancellations are subtracted from the quarter of their order, so sums of any
- * parts of the history can be added up, and the sums of a part may be negative.
+ * Sums sales by the quarter of an hour in which each order was placed. In every time zone, hours and days consist of
+ * whole quarter-hours. Returns and cancellations are subtracted from the quarter-hour of their order. So the sums for
+ * any parts of the history can be added together, and the sums of one part may be negative.
  */
 
 import { present } from "../../lib/assert.ts";
@@ -53,14 +53,20 @@ export type SummedOrder = Pick<OrderRow, "side" | "at" | "lines" | "totalMinor" 
 
 export type SummedRefund = RefundStep & { readonly breakdown?: Breakdown };
 
-/** The order's refunds and reversals. They have a breakdown only if the order has a tax. */
+/**
+ * Returns an order's refunds and reversals for the revenue sums. Their breakdown is computed only if the order has a
+ * tax.
+ */
 export const summedRefunds = (state: OrderState): readonly SummedRefund[] =>
   taxesOf(state.order).length === 0 ? refundSteps(state) : withBreakdowns(state.order, refundSteps(state));
 
-/** Ignores orders that sell to the market. */
+/** Accumulates revenue, cash and tax totals by quarter-hour. Sell orders are ignored. */
 export class RevenueSums {
   readonly quarters = new Map<number, QuarterSums>();
-  /** The cash totals, keyed by the quarter-hour of each payment or refund. A plain order adds nothing. */
+  /**
+   * The cash totals, keyed by the quarter-hour of each payment or refund. An order without adjustments or an exchange
+   * adds nothing.
+   */
   readonly cash = new Map<number, CashTotals>();
   readonly taxes = new TaxSums();
 
@@ -79,7 +85,7 @@ export class RevenueSums {
       });
   }
 
-  /** Adds one of the order's `summedRefunds`, with the units that it takes back. */
+  /** Records one refund from `summedRefunds`, and subtracts the units that were returned or cancelled with it. */
   addRefund(state: OrderState, { kind, at, refundMinor, lines = [], breakdown }: SummedRefund): void {
     const { order } = state;
     if (order.side !== "buy") return;

@@ -24,7 +24,7 @@ export const plusTax = (a: TaxTotals, b: TaxTotals): TaxTotals => ({
   refundedMinor: plus(a.refundedMinor, b.refundedMinor),
 });
 
-/** Labels are free texts, so a report names only this many taxes. */
+/** Maximum number of taxes that a report lists by name. A limit is needed because clients can send any label. */
 const namedTaxesMax = 100;
 
 export const reportedTax = record("a tax of a report", {
@@ -32,14 +32,17 @@ export const reportedTax = record("a tax of a report", {
   included: boolean,
   /** Marks the entry that sums the smallest taxes, if there are too many to list. */
   other: optional(2, constant(true)),
-  /** The periods in which the tax occurs, by their index. */
+  /** The tax's totals in each period in which it occurs. `period` is the index of the report's period. */
   periods: list(
     record("a period's tax", { period: varint(), collectedMinor: exactSum, refundedMinor: exactSum }),
   ),
 });
 export type ReportedTax = Described<typeof reportedTax>;
 
-/** A period is a quarter of an hour, or the index of a report's period. */
+/**
+ * One tax's totals in one period. `period` counts quarter-hours since the Unix epoch or, in a report, is the index of
+ * the report's period.
+ */
 export type TaxEntry = readonly [period: number, name: TaxName, totals: TaxTotals];
 
 export class TaxSums {
@@ -58,7 +61,9 @@ export class TaxSums {
       for (const [period, totals] of periods) yield [period, name, totals];
   }
 
-  /** Sorted by the collected amount, the largest first. */
+  /**
+   * Returns the taxes for a report, largest collected amount first. Those beyond `namedTaxesMax` are summed as `other`.
+   */
   reported(): readonly ReportedTax[] {
     const all = Array.from(this.#taxes, ([key, { name, periods }]) => {
       const listed = Array.from(periods, ([period, totals]) => ({ period, ...totals }));

@@ -14,18 +14,18 @@ import type { CancellationRow, OrderRow, OrderState } from "../tables/rows.ts";
 import { isSameCustomer } from "../values/customer-key.ts";
 import type { StateSchema } from "./state-schema.ts";
 
-/** Changes after one position and up to another, oldest first. */
+/** Selects the changes at positions above `after` and up to `through`, oldest first. */
 export interface ChangesFilter {
   readonly after: Position;
   readonly through: Position;
   /** Selects only changes of this item's stock. */
   readonly item?: ItemId;
   /**
-   * Selects only this customer's changes, in any spelling. Cancellations are left out, because they store no texts of
-   * their own.
+   * Selects only this customer's changes, in any spelling of the name. Cancellations are left out, because their rows
+   * store no personal data.
    */
   readonly customer?: string;
-  /** Selects only the changes with this `key` (change.ts). */
+  /** Selects only the changes that are indexed under this id, such as a hold's id (`key` in change.ts). */
   readonly key?: Hash128;
   /** Selects only the commands that placed or changed this order. The order must exist. */
   readonly order?: OrderNumber;
@@ -36,14 +36,14 @@ export interface ChangesFilter {
 export interface ChangesPage {
   /** The encoded rows: their count, followed by each row in the schema's `changeRow` encoding. */
   readonly rows: Uint8Array;
-  /** The page has all matching changes up to this position: continue after it. */
+  /** The page has all matching changes up to this position. Pass it as `after` to get the next page. */
   readonly next: Position;
 }
 
-/** The size of encoded changes at which a page ends. */
+/** A page ends once its encoded changes reach this size. */
 const pageBytes = 256 * 1024;
 
-/** A source of changes, ascending by position. */
+/** The three tables from which the change feed is merged, each ascending by position. */
 export interface ChangeSources {
   readonly orders: Iterable<OrderRow>;
   readonly cancellations: Iterable<CancellationRow>;
@@ -52,7 +52,9 @@ export interface ChangeSources {
   orderOf(cancellation: CancellationRow): OrderState;
 }
 
-/** Returns the sources for a filter with `order`. They contain only that order's rows after the given position. */
+/**
+ * Returns the rows from which to build the feed of a single order: only that order's rows after the position `after`.
+ */
 export function sourcesOfOrder(
   state: OrderState,
   after: Position,
@@ -71,7 +73,9 @@ export function sourcesOfOrder(
   return { orders, cancellations, journal: journal(), orderOf: () => state };
 }
 
-/** Builds a page of the rows after `filter.after`. `isTimeUp` is called after each row. */
+/**
+ * Builds one page of the change feed. `isTimeUp` is called after each row, and ends the page early if it returns true.
+ */
 export function changesPage(
   schema: StateSchema,
   { after, through, item, customer, key, limit }: ChangesFilter,
@@ -124,14 +128,17 @@ function filterRow(row: ChangeRow, matches: (change: AnyChange) => boolean): Cha
 
 const isActor = ({ kind }: AnyChange): boolean => kind === actorRecorded.name;
 
-/** A row that is filtered down to some of its changes keeps its actor. */
+/** Adds the actor of the full `row` back to its filtered `part`, unless no change is left there. */
 function withActor(row: ChangeRow, part: ChangeRow): ChangeRow {
   return part.changes.length === 0
     ? part
     : { ...part, changes: [...part.changes, ...row.changes.filter(isActor)] };
 }
 
-/** Each position has at most one order or cancellation, and at most one journal row. */
+/**
+ * Merges orders, cancellations and journal rows into one row per position. A position has at most one order or
+ * cancellation, and at most one journal row.
+ */
 function* merge(
   schema: StateSchema,
   { orders, cancellations, journal, orderOf }: ChangeSources,
@@ -156,7 +163,7 @@ function* merge(
       changes.push(...changesOf(row));
       from.advance();
     };
-    // Reserved units return to the stock before their order takes them.
+    // The journal's changes come first, because a confirmed hold frees its units before its order takes them.
     take(record, ({ entries }) => entries);
     take(order, (row) => [{ kind: "order-placed", order: row }]);
     take(cancellation, (row) => {

@@ -1,10 +1,10 @@
-/** Answers in memory, by their idempotency keys. */
+/** An in-memory map from idempotency keys to stored replies. */
 import { equalHash, type Hash128 } from "../../lib/hash128.ts";
 import type { StoredReply } from "./reply.ts";
 
 /**
- * Keys are hashes, so their first 32-bit words rarely collide among a few thousand keys. A signed integer needs no
- * allocation.
+ * Returns the first 32 bits of an idempotency key, for use as a map key. Keys are hashes, so these bits rarely collide
+ * among a few thousand. The result is signed, so that V8 need not allocate it.
  */
 export const firstWord = (key: Hash128): number => key[0] | 0;
 
@@ -14,12 +14,12 @@ export const hasKey = ({ id }: StoredReply, key: Hash128): boolean =>
 export class KeyAnswers {
   readonly #byWord = new Map<number, StoredReply[]>();
 
-  /** The answer that was added last for the key. */
+  /** Returns the reply that was stored last under this idempotency key. */
   get(key: Hash128): StoredReply | undefined {
     return this.#byWord.get(firstWord(key))?.findLast((answer) => hasKey(answer, key));
   }
 
-  /** Stores an answer under its idempotency key. Answers that belong to a session are ignored. */
+  /** Stores a reply under its idempotency key. Replies that belong to a session are ignored. */
   add(answer: StoredReply): void {
     if (answer.id.kind !== "key") return;
     const word = firstWord(answer.id.key);

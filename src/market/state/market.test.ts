@@ -37,7 +37,7 @@ import { noStoredRows } from "./stored-rows.ts";
 const { hashEveryCommands, hashesKept } = rulesOf(latestRules);
 
 const commands = fc.array(someCommand, { minLength: 1, maxLength: 80 });
-/** Ways to divide a list of commands into entries. */
+/** Random numbers of commands per log entry, for dividing a list of commands into entries. */
 const cuts = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 });
 
 function cut(list: readonly Command[], lengths: readonly number[]): Command[][] {
@@ -50,7 +50,7 @@ function cut(list: readonly Command[], lengths: readonly number[]): Command[][] 
   return entries;
 }
 
-test("a market whose state was replaced by another's continues exactly like the other", () => {
+test("after its state is replaced with another market's, a market gives the same results as that market", () => {
   fc.assert(
     fc.property(commands, commands, commands, (own, others, further) => {
       const replaced = openShop();
@@ -65,7 +65,7 @@ test("a market whose state was replaced by another's continues exactly like the 
   );
 });
 
-test("stock and held units are supplied − bought + sold, without what was cancelled or returned", () => {
+test("after any commands, each item's free and held units equal its supply minus its net sales", () => {
   fc.assert(
     fc.property(commands, cuts, (list, lengths) => {
       const shop = openShop();
@@ -100,7 +100,7 @@ test("stock and held units are supplied − bought + sold, without what was canc
   );
 });
 
-test("after any commands, the state hash is the sum over all rows, and the rows are the whole state", () => {
+test("after any commands, the state hash equals the sum of the hashes of all rows written so far", () => {
   fc.assert(
     fc.property(commands, cuts, (list, lengths) => {
       const shop = openShop();
@@ -136,7 +136,7 @@ test("how commands are grouped into log entries does not affect replies, state o
   );
 });
 
-test("a restored market continues exactly like the one that was saved", () => {
+test("a market restored from a saved state gives the same results for later commands as the original", () => {
   fc.assert(
     fc.property(commands, commands, cuts, (before, after, lengths) => {
       const shop = openShop();
@@ -151,7 +151,7 @@ test("a restored market continues exactly like the one that was saved", () => {
   );
 });
 
-test("an entry has the same effect after encoding and decoding", () => {
+test("a log entry has the same effect after it is encoded and decoded", () => {
   fc.assert(
     fc.property(commands, (list) => {
       const [plain, decoded] = [openShop(), openShop()];
@@ -161,7 +161,7 @@ test("an entry has the same effect after encoding and decoding", () => {
   );
 });
 
-test("a session never fills two orders for one sequence, whatever arrives in whatever order", () => {
+test("one request id never places two orders, however commands are repeated and grouped into entries", () => {
   fc.assert(
     fc.property(commands, cuts, (list, lengths) => {
       const shop = openShop();
@@ -198,7 +198,7 @@ test("state hashes are published at regular positions, and the last few are kept
   );
 });
 
-test("a hash published within an entry includes the items that the entry has changed so far", () => {
+test("a state hash published in the middle of a log entry includes that entry's item changes so far", () => {
   const [whole, parts] = [openShop(), openShop()];
   for (const shop of [whole, parts]) {
     shop.run(Array.from({ length: hashEveryCommands - 4 }, () => acknowledgement(0)));
@@ -220,7 +220,7 @@ test("the bootstrap command is accepted only as the first command", () => {
   assert.throws(() => apply(emptyMarket(), { at, commands: [tick] }, noStoredRows), /before the market/);
 });
 
-test("the bootstrap entry carries the definition and every item, and no later one does", () => {
+test("only the log entry that bootstraps a market returns its definition among the changed rows", () => {
   const shop = new Shop();
   const { rows } = shop.run([{ kind: "found", rules: latestRules, definition: goods }]);
   assert.deepEqual(rows.definition, goods);
@@ -250,7 +250,7 @@ test("restocking refills low stocks only at the scheduled ticks, and adds to the
   );
 });
 
-test("an empty entry changes nothing but the time", () => {
+test("a log entry without commands changes nothing but the market's time", () => {
   const shop = openShop();
   const before = marketState(shop.market);
   const { replies, rows } = shop.run([]);
@@ -268,16 +268,20 @@ test("items are found by id, and by name in any case of A to Z", () => {
 });
 
 for (const [what, filter, ids] of [
-  ["all", { limit: 10 }, [1, 2, 3]],
-  ["as many as asked for", { limit: 2 }, [1, 2]],
-  ["those behind an id", { limit: 10, after: itemId(1) }, [2, 3]],
-  ["a topic in any spelling", { limit: 10, topic: "hOME" }, [1]],
-  ["no part of a topic", { limit: 10, topic: "Hom" }, []],
-  ["a part of a name", { limit: 10, q: "AM" }, [1]],
-  ["a part of a title", { limit: 10, q: "long R" }, [2]],
-  ["what fits all conditions", { limit: 10, q: "p", topic: "home", after: itemId(1) }, []],
+  ["without a filter returns all of them", { limit: 10 }, [1, 2, 3]],
+  ["returns no more than the limit", { limit: 2 }, [1, 2]],
+  ["after an id returns only higher ids", { limit: 10, after: itemId(1) }, [2, 3]],
+  ["by topic ignores case", { limit: 10, topic: "hOME" }, [1]],
+  ["by topic does not match a part of a topic", { limit: 10, topic: "Hom" }, []],
+  ["by text matches a part of a name", { limit: 10, q: "AM" }, [1]],
+  ["by text matches a part of a title", { limit: 10, q: "long R" }, [2]],
+  [
+    "with several conditions requires all of them",
+    { limit: 10, q: "p", topic: "home", after: itemId(1) },
+    [],
+  ],
 ] as const) {
-  test(`a list of items can be filtered by ${what}`, () => {
+  test(`listing items ${what}`, () => {
     const { market } = openShop();
     assert.deepEqual(
       listItems(market, filter).map((item) => item.id),

@@ -1,11 +1,11 @@
 /**
- * The market's state in memory: items, the tables of the features, sessions with their unacknowledged
- * answers, and counters. Orders and the answers to idempotency keys are not here: `apply` returns them as rows, and
- * the store keeps them. So memory does not grow with history.
+ * The market's state in memory: items, the tables of the features, sessions with their unacknowledged replies, and
+ * counters. Orders and the replies stored under idempotency keys are not here: `apply` returns them as rows, and the
+ * store keeps them. So memory does not grow with history.
  *
- * Only `apply` changes the state, in place. All other code reads it through the functions here, which return
- * immutable rows. Many orders of one log entry may change the same item, but its row is needed only once, at the
- * end of the entry. So a row is built on demand and cached until the next change.
+ * Only `apply` changes the state, in place. All other code reads it through the functions here, which return immutable
+ * rows. Many orders of one log entry may change the same item, but its row is needed only once, at the end of the
+ * entry. So an item's row is built on demand and cached until the next change.
  */
 
 import { assert, present } from "../../lib/assert.ts";
@@ -39,14 +39,17 @@ import type { MarketState } from "./state.ts";
 import { heldUnitsProblem } from "./state-checks.ts";
 import type { StateSchema } from "./state-schema.ts";
 
-/** Find the item that a command refers to, under the rules in force. */
+/** Finds the item that a command refers to. From rules version 2, superfluous white space in a name is ignored. */
 export function resolveItem(market: Market, reference: ItemReference): Item | undefined {
   return market.rules.cleansReferencedNames
     ? lookUpByCleanName(market, reference)
     : lookUpItem(market, reference);
 }
 
-/** The mutable state of an item. Only the rules see it; other code sees its row. Only ledger.ts changes its units. */
+/**
+ * The mutable state of an item. Only code that decides commands sees it; other code gets an immutable row. Only
+ * ledger.ts changes its units.
+ */
 export interface Item extends NamedItem {
   priceMinor: number;
   readonly quantity: number;
@@ -57,7 +60,7 @@ export interface Item extends NamedItem {
   readonly committed: number | undefined;
   readonly places: readonly Place[] | undefined;
   changed: Position;
-  /** The cached row, if it has been requested since the last change. */
+  /** The item's immutable row, cached if it has been built since the last change. */
   row: ItemRow | undefined;
   /**
    * The item's hash as included in the state hash. If undefined, it is computed from `row` on demand, because most
@@ -66,9 +69,9 @@ export interface Item extends NamedItem {
   hash: Hash128 | undefined;
   /** Whether the item has changed since `hash` was computed. */
   hashStale: boolean;
-  /** Whether the item is in the changed items of the entry being applied. */
+  /** Whether the item is already listed as changed by the log entry being applied. */
   inTransaction: boolean;
-  /** Units that the order being decided requests; 0 between orders. */
+  /** Scratch space: the total units of this item that the order being decided requests. It is 0 between orders. */
   requested: number;
 }
 
@@ -78,7 +81,7 @@ export interface Session {
   open: readonly number[];
   tick: Ticks;
   readonly answers: SessionAnswers;
-  /** Whether the session is in the changed sessions of the entry being applied. */
+  /** Whether the session is already listed as changed by the log entry being applied. */
   inTransaction: boolean;
 }
 
@@ -86,28 +89,37 @@ export interface Market extends ItemTable<Item> {
   readonly schema: StateSchema;
   /** The definition is undefined only before the bootstrap. */
   definition: MarketDefinition | undefined;
-  /** The rules in force. Only commands in the log change them. */
+  /** The values of the current rules version. Only commands in the log change them. */
   rules: Rules;
-  /** Replies in the format of rules version 1 are kept until this tick (see `Counters`). */
+  /**
+   * Until this tick, replies may still be stored under idempotency keys in the form of rules version 1 (see
+   * `Counters`).
+   */
   earlierKeysUntil: Ticks;
   /** The time that decides sale dates, in Unix milliseconds (see `Counters`). */
   time: number;
   position: Position;
   ticks: Ticks;
   nextOrder: OrderNumber;
-  /** Ascending by id, because ids are positions. */
+  /**
+   * The open sessions. The map is in ascending order of id, because an id is the position at which the session was
+   * opened.
+   */
   readonly sessions: Map<SessionId, Session>;
   /** The features' tables. Read them with `rowsOf`. */
   readonly tables: Map<Table, MemoryTable<unknown, unknown>>;
-  /** The hash does not yet include the latest changes of items with `hashStale`. */
+  /** The sum of the hashes of all rows. It does not yet include the latest changes of items with `hashStale`. */
   readonly stateHash: HashSum;
-  /** Replaced, never modified: the rows of earlier entries refer to the old array. */
+  /**
+   * The most recently published state hashes. The array is replaced, never modified, because the results of earlier
+   * entries refer to it.
+   */
   hashes: readonly PublishedHash[];
   /** Local data that is not replicated (see `hintsOf`). */
   readonly hints: Map<object, unknown>;
 }
 
-/** The market before its first command. */
+/** Creates the state that a market has before its first command. */
 export function createMarket(schema: StateSchema): Market {
   return {
     schema,
@@ -128,8 +140,9 @@ export function createMarket(schema: StateSchema): Market {
 }
 
 /**
- * Returns local data that this replica has received outside the log. It is not replicated state: queries write it and
- * the leader's proposals read it, but decisions must not. `create` builds the initial value, and is its key.
+ * Returns data that only this replica has, such as the front-ends' reports of waiting buyers. It is not replicated:
+ * queries write it and the leader's proposals read it, but commands must not. `create` builds the initial value, and
+ * also identifies it.
  */
 export function hintsOf<T>({ hints }: Market, create: () => T): T {
   if (!hints.has(create)) hints.set(create, create());
@@ -155,7 +168,7 @@ export function itemWithId({ items }: Market, id: ItemId): Item {
   return item;
 }
 
-/** A market, or its state as rows. */
+/** The fields that show how far a bootstrap has got. Both `Market` and `MarketState` have them. */
 interface BootstrapProgress {
   readonly definition: MarketDefinition | undefined;
   readonly items: readonly unknown[];
@@ -167,8 +180,8 @@ export function isBootstrapped({ definition, items }: BootstrapProgress): boolea
 }
 
 /**
- * Add an item with the next id. The caller must ensure that its name is free and that the limit on items is not
- * reached. Unless the caller sets `hash`, the state hash must include the row.
+ * Adds an item with the next id. The caller must ensure that its name is free and that the limit on items is not
+ * reached. Unless the caller sets the item's `hash`, the state hash must already include the row.
  */
 export function insertItem(market: Market, row: ItemRow): Item {
   const item: Item = {
@@ -223,7 +236,7 @@ export function itemRow(item: Item): ItemRow {
   return row;
 }
 
-/** The item's current row as readers get it. */
+/** Returns the item's current row as the API shows it, with a bundle's stock computed from its components. */
 export const shownItem = ({ items }: Market, item: Item): ItemRow => shownRow(items, itemRow(item));
 
 export function sessionRow(session: Session): SessionRow {
@@ -231,7 +244,7 @@ export function sessionRow(session: Session): SessionRow {
 }
 
 /**
- * The market's counters. Correct only while the state hash is up to date: between entries, and when a hash is
+ * Returns the market's counters and state hash. The hash is up to date only between log entries, and when a hash is
  * published.
  */
 export function counters(market: Market): Counters {
@@ -248,7 +261,9 @@ export function counters(market: Market): Counters {
   };
 }
 
-/** The state that `replaceMarket` needs. The market must be bootstrapped. */
+/**
+ * Returns the market's whole in-memory state as rows, which `replaceMarket` can load. The market must be bootstrapped.
+ */
 export function marketState(market: Market): MarketState {
   const sessions = [...market.sessions.values()];
   return {
@@ -262,8 +277,8 @@ export function marketState(market: Market): MarketState {
 }
 
 /**
- * Replaces the state of `market` in place, so that existing references to it see the new state. It continues exactly as
- * the original. Rows may be in any order.
+ * Replaces the state of `market` in place, so that existing references to it see the new state. It then behaves exactly
+ * like the market that `state` came from. Rows may be in any order.
  */
 export function replaceMarket(market: Market, state: MarketState): Market {
   const { schema } = market;

@@ -1,4 +1,6 @@
-/** Which numbers a market's orders have. They ascend, and have gaps only after a restore (skipped-orders.ts). */
+/**
+ * Functions for order numbers. They ascend, and have gaps only where a restore has dropped orders (skipped-orders.ts).
+ */
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import type { OrderRow } from "../tables/rows.ts";
@@ -18,7 +20,7 @@ export const orderCount = (market: Market): number =>
 export const orderIndex = (orders: readonly OrderRow[], number: number): number =>
   firstIndexWhere(0, orders.length, (i) => (orders[i] as OrderRow).number >= number);
 
-/** `orders` must be sorted by number. */
+/** Finds an order by binary search. `orders` must be sorted by number. */
 export function findOrder(orders: readonly OrderRow[], number: number): OrderRow | undefined {
   const order = orders[orderIndex(orders, number)];
   return order?.number === number ? order : undefined;

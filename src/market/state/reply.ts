@@ -1,6 +1,6 @@
 /**
- * Descriptions of the market's replies and refusals, and the replies of the kernel. A refusal is an ordinary reply: the
- * log decided it, and it is remembered like any other.
+ * `reply()` and `refusal()` declare the market's answers to commands. This file also has the replies that belong to no
+ * feature. A refusal is an ordinary reply: it is decided through the log, and stored for retries like any other.
  */
 import {
   type AnyFields,
@@ -38,8 +38,8 @@ interface ReplyBehaviour<T> {
    */
   readonly remembered: Outcome["kind"] | "never";
   /**
-   * The name of a field whose row may identify a customer. Its personal texts are not stored, because replies are kept
-   * for long.
+   * The name of a field that may identify a customer. The stored reply leaves out that field's personal data, because
+   * stored replies are kept for a long time.
    */
   readonly personal?: string;
   /** The reply's text in `log show`. */
@@ -83,7 +83,9 @@ export function refusal<const Reason extends string, F extends AnyFields>(
   return { ...(member("reason", reason, code, fields) as Member<never>), ...(describe && { describe }) };
 }
 
-/** A refusal that has gained optional fields after a release (see `extendedMember` in codec.ts). */
+/**
+ * Adds optional fields to a refusal that was already released, under a second code (see `extendedMember` in codec.ts).
+ */
 export function laterRefusal<
   T extends AnyRefusal,
   F extends Readonly<Record<string, OptionalCodec<unknown>>>,
@@ -93,7 +95,7 @@ export function laterRefusal<
 
 export const transient = <T>(kind: RefusalKind<T>): RefusalKind<T> => ({ ...kind, isTransient: true });
 
-/** The union of the refusals in a list. */
+/** The union of the value types of a list of declarations, such as refusals or replies. */
 export type OneOf<Kinds extends readonly unknown[]> = ValueOf<Kinds[number]>;
 
 export type Outcome<Reply = AnyReply> =
@@ -104,7 +106,7 @@ export type Outcome<Reply = AnyReply> =
 export interface StoredReply<Reply = AnyReply> {
   readonly id: AnswerId;
   /**
-   * Hash of the command's canonical body, or of the whole batch if the answer is stored under a batch's key. A
+   * The hash of the command's body, or of the whole batch if this reply is stored under a batch's idempotency key. A
    * request with the same id and another body is refused.
    */
   readonly body: Hash128;
@@ -148,7 +150,9 @@ export interface Refused<Refusal = AnyRefusal> extends AnyReply {
   readonly refusal: Refusal;
 }
 
-/** The request was answered before. If the answer is an order's number, the recipient fetches the order. */
+/**
+ * The reply to a repeated request. If the stored reply is only an order's number, the recipient must fetch that order.
+ */
 export interface Replayed<Reply = AnyReply> extends AnyReply {
   readonly kind: "replayed";
   readonly answer: StoredReply<Reply>;

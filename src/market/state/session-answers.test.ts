@@ -22,7 +22,7 @@ function held(sequence: number): HashedAnswer {
   return { sequence, answer, hash: [0, 0, 0, 0] };
 }
 
-test("a session's answers behave like a map, for dense and for arbitrary sequences", () => {
+test("a session's ring buffer of stored replies behaves like a map, for consecutive and for scattered sequence numbers", () => {
   const sequence = fc.oneof(
     fc.nat({ max: 600 }),
     fc.nat({ max: 20 }).map((n) => n * 256),

@@ -1,13 +1,13 @@
 /**
- * The remembered answers of one session, in a ring buffer indexed by sequence modulo capacity. Sequences are used
- * and acknowledged in order, so the ring rarely has collisions. A `Map` would work too, but one that is constantly
- * filled and emptied keeps rebuilding its table. The old tables kept alive a quarter of all memory that orders
- * allocate, until the next full garbage collection.
+ * The stored replies of one session, in a ring buffer indexed by sequence number modulo capacity. Sequence numbers are
+ * used and acknowledged in order, so collisions are rare. A `Map` would work too, but one that is constantly filled and
+ * emptied keeps rebuilding its hash table. In measurements, the discarded tables kept a quarter of all memory that
+ * orders allocate alive until the next full garbage collection.
  */
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { StoredReply } from "./reply.ts";
 
-/** A remembered answer and its hash, which is subtracted from the state hash when the answer is forgotten. */
+/** A stored reply and its hash, which is subtracted from the state hash when the reply is deleted. */
 export interface HashedAnswer {
   readonly sequence: number;
   readonly answer: StoredReply;
@@ -16,9 +16,12 @@ export interface HashedAnswer {
 
 export interface SessionAnswers {
   size: number;
-  /** The length is a power of two. */
+  /** The ring buffer. Its length is a power of two. */
   slots: (HashedAnswer | undefined)[];
-  /** Answers whose slot was taken: sequences that stayed open for long, or that are out of order. */
+  /**
+   * The replies whose slot was already taken, because a sequence number stayed unacknowledged for long or came out of
+   * order.
+   */
   readonly overflow: Map<number, HashedAnswer>;
 }
 
@@ -39,7 +42,7 @@ export function findAnswer(answers: SessionAnswers, sequence: number): HashedAns
   return answers.overflow.size === 0 ? undefined : answers.overflow.get(sequence);
 }
 
-/** The session must not have an answer for this sequence yet. */
+/** Stores a reply. The session must not have one for this sequence number yet. */
 export function addAnswer(answers: SessionAnswers, entry: HashedAnswer): void {
   if (answers.size * 2 >= answers.slots.length && answers.slots.length < slotsMax) grow(answers);
   answers.size++;
@@ -59,7 +62,7 @@ function grow(answers: SessionAnswers): void {
   for (const held of all) insert(answers, held);
 }
 
-/** Remove and return an answer; `undefined` if there is none. */
+/** Removes and returns the reply for a sequence number, or returns `undefined` if there is none. */
 export function removeAnswer(answers: SessionAnswers, sequence: number): HashedAnswer | undefined {
   const slot = slotOf(answers, sequence);
   const held = answers.slots[slot];
@@ -76,7 +79,7 @@ export function removeAnswer(answers: SessionAnswers, sequence: number): HashedA
   return other;
 }
 
-/** All answers, ascending by sequence. */
+/** Returns all stored replies of the session, ascending by sequence number. */
 export function allAnswers(answers: SessionAnswers): HashedAnswer[] {
   const all = [...answers.overflow.values()];
   for (const held of answers.slots) if (held !== undefined) all.push(held);

@@ -16,7 +16,7 @@ import { foldName } from "../values/names.ts";
 import type { MarketState } from "./state.ts";
 import type { StateSchema } from "./state-schema.ts";
 
-/** Runs all consistency checks on a state that came from another process. */
+/** Runs all consistency checks on a state that came from another process. Returns the first problem, if any. */
 export function stateProblem(schema: StateSchema, state: MarketState): string | undefined {
   const { counters } = state;
   const rules = schema.rulesOf(counters.rules);
@@ -33,7 +33,7 @@ export function stateProblem(schema: StateSchema, state: MarketState): string | 
   );
 }
 
-/** At each location, an item's held units must equal the sum of its reservations. */
+/** Checks that each item's held units, in total and at each location, equal what its active holds reserve. */
 export function heldUnitsProblem(schema: StateSchema, state: MarketState): string | undefined {
   const reserved = reservedUnits(schema, state);
   for (const item of state.items) {
@@ -42,7 +42,8 @@ export function heldUnitsProblem(schema: StateSchema, state: MarketState): strin
       return `item ${id} has ${held} held units, but ${reserved.total(id)} are reserved`;
     const wrong =
       item.places && stocksOf(item).find((place) => place.held !== reserved.at(id, place.location));
-    if (wrong) return `item ${id} has other held units at ${wrong.location} than are reserved there`;
+    if (wrong)
+      return `the held units of item ${id} at ${wrong.location} differ from what its holds reserve there`;
   }
   return reserved.ids.every((id) => id <= state.items.length)
     ? undefined
@@ -57,7 +58,10 @@ export function reservedUnits({ featureTables }: StateSchema, state: object): Un
   return units;
 }
 
-/** The sum of the hashes of all rows in a state. The state hash also includes the rows that stay in the store. */
+/**
+ * Sums the hashes of all rows that are kept in memory. The full state hash also includes the rows that are only in the
+ * store, such as orders.
+ */
 export function hashOfRows(schema: StateSchema, state: Pick<MarketState, "sessionAnswers">): Hash128 {
   const sum = new HashSum();
   for (const table of schema.tables) for (const row of rowsIn(state, table)) sum.add(table.hash(row));
@@ -70,18 +74,23 @@ export const ordersInState = (state: MarketState): number =>
 
 function counterProblem(state: MarketState, rules: Rules): string | undefined {
   const { position, ticks, hashes } = state.counters;
-  if (ticks > position || ordersInState(state) > position) return "more ticks or orders than commands";
-  if (hashes.length > rules.hashesKept) return `${hashes.length} published hashes are too many`;
+  if (ticks > position || ordersInState(state) > position)
+    return "the state counts more ticks or orders than commands";
+  if (hashes.length > rules.hashesKept)
+    return `the state has ${hashes.length} published hashes, which exceeds the limit`;
   const ascend = hashes.every((each, i) => each.position > (hashes[i - 1]?.position ?? 0));
   return ascend && (hashes.at(-1)?.position ?? 0) <= position
     ? undefined
     : "the positions of the published hashes do not ascend up to the state's position";
 }
 
-/** Ids must be 1 to the number of items, each once. Folded names and skus must be unique. */
+/**
+ * Checks a state's items: ids must run from 1 without gaps or duplicates, and case-folded names and SKUs must be
+ * unique.
+ */
 function itemProblem(items: readonly ItemRow[], { nextItem, position }: Counters): string | undefined {
   const count = items.length;
-  if (count + 1 !== nextItem) return `${count} items, but the next item's id is ${nextItem}`;
+  if (count + 1 !== nextItem) return `the state has ${count} items, but the next item's id is ${nextItem}`;
   const seen = new Uint8Array(count + 1);
   const names = new Set<string>();
   const skus = new Set<string>();
@@ -89,7 +98,7 @@ function itemProblem(items: readonly ItemRow[], { nextItem, position }: Counters
     const { id, name, sku, changed } = item;
     if (item.links?.uses?.some((use) => use.id > count)) return `item ${id} uses an item that does not exist`;
     if (item.places && stockAt(item).quantity < 0)
-      return `the locations of item ${id} have more units than it has`;
+      return `the stocks at the locations of item ${id} add up to more than its total stock`;
     if (id > count || seen[id] === 1) return `item ${id} occurs twice or is out of range`;
     if (changed > position) return `the last change of item ${id} is newer than the state`;
     if (sku !== undefined && skus.has(sku)) return "two items have the same sku";
@@ -100,15 +109,17 @@ function itemProblem(items: readonly ItemRow[], { nextItem, position }: Counters
   return names.size === count ? undefined : "two items have the same name";
 }
 
-/** Each answer must belong to an existing session, and each sequence may occur once. */
+/** Checks that each stored reply belongs to an existing session, and that no sequence number has two replies. */
 function answerProblem({ sessions, sessionAnswers, counters }: MarketState): string | undefined {
   const answered = new Map(sessions.map(({ session }) => [session, new Set<number>()] as const));
   for (const { id, position } of sessionAnswers) {
-    if (id.kind !== "session") return "an answer to an idempotency key among the session answers";
+    if (id.kind !== "session")
+      return "the state lists a reply with an idempotency key among the replies of sessions";
     const sequences = answered.get(id.session);
-    if (sequences === undefined) return `an answer of session ${id.session}, which does not exist`;
-    if (sequences.has(id.sequence)) return `request ${id.session}/${id.sequence} is answered twice`;
-    if (position > counters.position) return "an answer is newer than the state";
+    if (sequences === undefined)
+      return `a stored reply belongs to session ${id.session}, which does not exist`;
+    if (sequences.has(id.sequence)) return `request ${id.session}/${id.sequence} has two stored replies`;
+    if (position > counters.position) return "a stored reply is newer than the state";
     sequences.add(id.sequence);
   }
   return undefined;

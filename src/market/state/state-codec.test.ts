@@ -16,7 +16,7 @@ const { hashesKept } = rulesOf(latestRules);
 
 const commands = fc.array(someCommand, { minLength: 1, maxLength: 60 });
 
-/** The concatenated parts of a state that is encoded in parts of about `partBytes`. */
+/** Encodes a state in parts of about `partBytes`, and concatenates them. */
 function encoded(state: MarketState, partBytes = 10_000): Uint8Array {
   const joined = new ByteWriter();
   for (const part of encodeState(schema, state, partBytes)) joined.raw(part);
@@ -36,7 +36,7 @@ function stateAfter(list: readonly Command[]): MarketState {
   return marketState(shop.market);
 }
 
-test("a state is the same after encoding and decoding", () => {
+test("a market's state is the same after encoding and decoding", () => {
   let sessions = 0;
   let answers = 0;
   fc.assert(
@@ -51,7 +51,7 @@ test("a state is the same after encoding and decoding", () => {
   assert.ok(sessions > 1 && answers > 1, "the states had several sessions and answers");
 });
 
-test("a state's encoding does not depend on the size of its parts, and no part is much larger than requested", () => {
+test("a state encodes to the same bytes for any requested chunk size, and no chunk is much larger than requested", () => {
   const state = stateAfter(
     Array.from({ length: 50 }, (_, i) => order(inSession(i), "buy", named("Rope", 1))),
   );
@@ -65,7 +65,7 @@ test("a state's encoding does not depend on the size of its parts, and no part i
   }
 });
 
-test("a market restored from an encoded state decides like the original", () => {
+test("a market restored from an encoded state gives the same replies to later commands as the original", () => {
   fc.assert(
     fc.property(commands, commands, (before, after) => {
       const shop = openShop();
@@ -77,13 +77,13 @@ test("a market restored from an encoded state decides like the original", () => 
   );
 });
 
-test("the state includes the published hashes", () => {
+test("an encoded state keeps the most recently published state hashes", () => {
   const state = stateAfter(Array.from({ length: 1_024 * (hashesKept + 2) }, () => tick));
   assert.equal(state.counters.hashes.length, hashesKept);
   assert.deepEqual(decoded(encoded(state)).counters.hashes, state.counters.hashes);
 });
 
-test("decoding a damaged or truncated state throws DecodeError, or a market can restore it", () => {
+test("an encoded state that is truncated or has a flipped bit either throws DecodeError or can be restored", () => {
   fc.assert(
     fc.property(commands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
       const bytes = encoded(stateAfter(list));
@@ -112,27 +112,29 @@ const [first] = good.sessionAnswers;
 assert.ok(lamp !== undefined && rope !== undefined && session !== undefined && first !== undefined);
 
 const damaged: Readonly<Record<string, Partial<MarketState>>> = {
-  "an item too few": { items: good.items.slice(1) },
-  "an item twice": { items: good.items.map((item) => (item.id === 2 ? lamp : item)) },
-  "an item beyond its count": {
+  "a missing item": { items: good.items.slice(1) },
+  "a duplicate item": { items: good.items.map((item) => (item.id === 2 ? lamp : item)) },
+  "an item id above the number of items": {
     items: good.items.map((item) => (item.id === 2 ? { ...item, id: itemId(9) } : item)),
   },
-  "two items of one name": {
+  "two items with the same name": {
     items: good.items.map((item) => (item.id === 2 ? { ...item, name: "LAMP" } : item)),
   },
-  "an item from the future": {
+  "an item changed after the state's position": {
     items: good.items.map((item) => (item.id === 2 ? { ...item, changed: position(999) } : item)),
   },
-  "a session twice": { sessions: [session, session] },
-  "an answer of no session": { sessions: [] },
-  "an answer twice": { sessionAnswers: [first, first] },
-  "a client key's answer": { sessionAnswers: [{ ...first, id: { kind: "key", key: [1, 2, 3, 4] } }] },
-  "an open sequence that is not below": { sessions: [{ ...session, below: 2, open: [2] }] },
+  "a duplicate session": { sessions: [session, session] },
+  "a stored reply of an unknown session": { sessions: [] },
+  "a duplicate stored reply": { sessionAnswers: [first, first] },
+  "a session reply that has an idempotency key": {
+    sessionAnswers: [{ ...first, id: { kind: "key", key: [1, 2, 3, 4] } }],
+  },
+  "an open sequence at the acknowledged bound": { sessions: [{ ...session, below: 2, open: [2] }] },
   "open sequences that do not ascend": { sessions: [{ ...session, below: 5, open: [3, 3] }] },
-  "a session from the future": {
+  "a session opened after the state's position": {
     sessions: [session, { ...session, session: sessionId(good.counters.position + 1) }],
   },
-  "a position from which nothing can follow": {
+  "the largest safe integer as its position": {
     counters: { ...good.counters, position: position(Number.MAX_SAFE_INTEGER) },
   },
   "hashes that do not ascend": {
@@ -153,7 +155,7 @@ const damaged: Readonly<Record<string, Partial<MarketState>>> = {
   },
 };
 for (const [what, change] of Object.entries(damaged)) {
-  test(`a state with ${what} is refused`, () => {
+  test(`decoding a state with ${what} throws DecodeError`, () => {
     assert.throws(() => decoded(encoded({ ...good, ...change })), DecodeError);
   });
 }

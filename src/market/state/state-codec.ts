@@ -14,12 +14,16 @@ import type { MarketState } from "./state.ts";
 import { stateProblem } from "./state-checks.ts";
 import type { StateSchema } from "./state-schema.ts";
 
-/** This position is far beyond any real market. A larger value would soon exceed the safe integers. */
+/**
+ * The highest position that a decoded state may have. It is far beyond any real market; a higher one could soon exceed
+ * the safe integers.
+ */
 const positionMax = 2 ** 52;
 
 /**
- * The format version, which is the first byte. A state has only the fields and tables that its rules need, so that
- * older programs can read it: rules 1 omit the rules version, and rules 4 add the time. Unknown versions are refused.
+ * The format versions of an encoded state, which are its first byte. A state has only the fields and tables that its
+ * rules version needs, so that older releases can read it: under rules version 1 it omits the rules version, and from
+ * version 4 it includes the market's time. Unknown formats are refused.
  */
 const stateVersions = { firstRules: 2, withRules: 3, withTime: 4 } as const;
 
@@ -40,7 +44,7 @@ const otherCounters = record("counters", {
   ),
 });
 
-/** The lists of rows in a state under these rules, in their order. */
+/** Returns the tables that an encoded state has under this rules version, in the order in which they are written. */
 function listsOf(
   { featureTables, answer }: StateSchema,
   rules: number,
@@ -50,7 +54,7 @@ function listsOf(
 }
 
 /**
- * Encode the state in parts of about `partBytes`. Their concatenation is the input of `readState`. Parts are
+ * Encodes a state in chunks of about `partBytes`, whose concatenation is the input of `readState`. The chunks are
  * generated on demand, because encoding a hundred thousand items at once would block the event loop.
  */
 export function* encodeState(
@@ -79,8 +83,8 @@ export function* encodeState(
 }
 
 /**
- * Throws `DecodeError` unless a market can continue from the state. So a damaged state is refused on arrival, and
- * does not break an invariant later. Rows keep their order.
+ * Decodes a state, and throws `DecodeError` if it is inconsistent. So a damaged state is refused on arrival, instead of
+ * breaking an invariant later. Rows keep their order.
  */
 export function readState(schema: StateSchema, reader: ByteReader): MarketState {
   const version = reader.u8();

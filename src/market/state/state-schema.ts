@@ -1,4 +1,7 @@
-/** What the kernel must know about all features to keep a state. `assemble` (schema.ts) derives it from their list. */
+/**
+ * The tables, codecs and hash functions of all features, as far as they are needed to store a market's state.
+ * `assemble` (schema.ts) builds it from the list of features.
+ */
 import type { Codec } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { AnyChange, ChangeKind, ChangeRow, JournalRow } from "../changes/change.ts";
@@ -11,7 +14,7 @@ import type { StoredReply } from "./reply.ts";
 export interface StateSchema extends PersonalFields {
   /** The newest version of the rules that this program knows. */
   readonly latestRules: number;
-  /** Throws for an unknown version. */
+  /** Returns the values of all rules under this version. Throws for an unknown version. */
   rulesOf(version: number): Rules;
   /** All tables in order: items, sessions, and then `featureTables`. */
   readonly tables: readonly Table[];

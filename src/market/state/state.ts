@@ -19,16 +19,20 @@ export interface RowChanges {
   readonly orders: readonly OrderRow[];
   readonly cancellations: readonly CancellationRow[];
   readonly journal: readonly JournalRow[];
-  /** The newly stored replies, without those that the same entry has forgotten again. */
+  /** The replies that this entry has stored, except those that it has already deleted again. */
   readonly answers: readonly StoredReply[];
-  /** Session answers that were acknowledged, or whose session was closed. */
+  /**
+   * The stored replies of sessions that this entry has deleted, because they were acknowledged or their session was
+   * closed.
+   */
   readonly forgotten: readonly { readonly session: SessionId; readonly sequence: number }[];
   readonly counters: Counters;
 }
 
 /**
- * The state that a market needs to continue from `counters.position`. It also has the rows of each feature's table, under
- * the table's name (`rowsIn`). Orders, cancellations, the journal and the answers to idempotency keys stay in the store.
+ * The state that a market needs to continue from `counters.position`. Besides these fields, it has the rows of each
+ * feature's table under the table's name (`rowsIn`). Orders, cancellations, the journal and the replies to idempotency
+ * keys stay in the store.
  */
 export interface MarketState {
   readonly definition: MarketDefinition;
@@ -38,7 +42,7 @@ export interface MarketState {
   readonly counters: Counters;
 }
 
-/** Builds the fields of a state that contain the rows of all declared tables. */
+/** Builds a state's table fields, by calling `rowsOf` for each declared table. */
 export function allTablesWith(
   { tables }: { readonly tables: readonly Table[] },
   rowsOf: (table: Table) => Iterable<unknown>,

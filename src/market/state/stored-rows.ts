@@ -1,6 +1,6 @@
 /**
- * Rows of earlier entries that `apply` needs but the market does not keep in memory, because they grow with
- * history: orders, and the answers to idempotency keys.
+ * Rows of earlier entries that `apply` needs but the market does not keep in memory, because they grow with history:
+ * orders, journal rows, and the replies stored under idempotency keys.
  */
 
 import type { Hash128 } from "../../lib/hash128.ts";
@@ -17,11 +17,11 @@ import type { RowChanges } from "./state.ts";
 
 /** The stored rows that an entry refers to, as they were before the entry. */
 export interface StoredRows {
-  /** The newest answer for an idempotency key. */
+  /** Returns the newest reply stored under an idempotency key. */
   answer(key: Hash128): StoredReply | undefined;
-  /** An order that the entry cancels. */
+  /** Returns an order that the entry refers to, with its later changes. */
   order(number: OrderNumber): OrderState | undefined;
-  /** A row of the journal from which the entry erases a customer. */
+  /** Returns a journal row that the entry refers to, such as one from which it erases a customer. */
   journalRow(position: Position): JournalRow | undefined;
 }
 
@@ -31,7 +31,10 @@ export interface Loads {
   readonly journal?: readonly Position[];
 }
 
-/** The orders and the rows of the journal that some commands read. Everybody who applies a log collects them first. */
+/**
+ * Collects the orders and journal rows that some commands will read, so that they can be loaded before the commands are
+ * applied.
+ */
 export class NeededRows {
   readonly orders = new Set<OrderNumber>();
   readonly journal = new Set<Position>();
@@ -58,7 +61,7 @@ export class StoredRowCache implements StoredRows {
   readonly #orders = new Map<OrderNumber, OrderState>();
   readonly #journal = new Map<Position, JournalRow>();
 
-  /** `needed`: the only orders and rows of the journal that are kept; all if omitted. */
+  /** If `needed` is given, the cache keeps only those orders and journal rows. Otherwise it keeps all. */
   constructor(schema: PersonalFields, needed?: NeededRows) {
     this.#schema = schema;
     this.#orderNumbers = needed?.orders;
@@ -89,7 +92,7 @@ export class StoredRowCache implements StoredRows {
     this.#orders.set(state.order.number, state);
   }
 
-  /** Add the changes of the entry that was just applied. */
+  /** Updates the cache with the changes of the entry that was just applied. */
   remember({
     answers,
     orders,

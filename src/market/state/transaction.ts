@@ -36,7 +36,10 @@ export interface Transaction {
   readonly positionBefore: Position;
   /** Set only by the transaction that bootstraps the market. */
   definition: MarketDefinition | undefined;
-  /** Who sent the current command. A command that continues the work of another may set it. */
+  /**
+   * Who sent the current command. A command that continues another's work, such as applying an import, may set it to
+   * that command's sender.
+   */
   actor: Actor | undefined;
   readonly items: Item[];
   readonly unhashed: Item[];
@@ -48,7 +51,7 @@ export interface Transaction {
   readonly events: Map<OrderNumber, readonly OrderEvent[]>;
   /** The new journal rows, in order of position. */
   readonly journal: (JournalRow & { readonly entries: AnyChange[] })[];
-  /** How many rows of the journal the state hash includes. */
+  /** How many of the rows in `journal` have been added to the state hash. */
   journalHashed: number;
   /** Earlier orders and rows of the journal from which this transaction erased a customer. */
   readonly erasedOrders: Map<OrderNumber, OrderRow>;
@@ -58,10 +61,10 @@ export interface Transaction {
   /** The stock movements that ledger.ts has recorded. */
   readonly movements: StockMovement[];
   readonly answers: StoredReply[];
-  /** The answers to idempotency keys that this transaction created. The store does not have them yet. */
+  /** The replies that this transaction has stored under idempotency keys. The store does not have them yet. */
   keyAnswers: KeyAnswers | undefined;
   readonly forgotten: { readonly session: SessionId; readonly sequence: number }[];
-  /** Answers that this transaction both created and forgot. They are in none of the lists. */
+  /** The stored replies that this transaction both created and deleted. They are left out of its row changes. */
   readonly shortLived: Set<StoredReply>;
   readonly sessions: Session[];
 }
@@ -111,7 +114,7 @@ export function recordItemChange(transaction: Transaction, item: Item): void {
   }
 }
 
-/** The order must have the market's next number. */
+/** Adds a new order to the transaction and to the state hash. It must have the market's next order number. */
 export function recordOrder(transaction: Transaction, order: OrderRow): void {
   transaction.market.nextOrder = orderNumber(order.number + 1);
   transaction.orders.push(order);
@@ -137,7 +140,7 @@ export function orderState(transaction: Transaction, number: OrderNumber): Order
   return withErasedEvents(state, transaction.erasedChanges);
 }
 
-/** A row of the journal from before the transaction, without what the transaction erased. */
+/** Returns a journal row from before the transaction, with any erasures by this transaction applied. */
 export function journalRow(
   { stored, erasedChanges }: Transaction,
   position: Position,
@@ -174,7 +177,10 @@ export function recordReturn(transaction: Transaction, row: ReturnRow): void {
   recordChange(transaction, unitsReturned, returned);
 }
 
-/** Returns the order's state after the event. A command may record only one event. */
+/**
+ * Records an event of an order, such as a refund, and returns the order's new state. A command may record only one
+ * event.
+ */
 export function recordEvent(
   transaction: Transaction,
   state: OrderState,
@@ -194,7 +200,7 @@ export function recordCancellation(transaction: Transaction, order: OrderNumber)
   market.stateHash.add(cancellationHash(row));
 }
 
-/** Record in the journal what the current command did. */
+/** Adds a change to the current command's row of the journal. */
 export function recordChange<T extends AnyChange>(
   transaction: Transaction,
   { name }: ChangeKind<T>,
@@ -210,7 +216,7 @@ export function recordChange<T extends AnyChange>(
   else journal[journal.length - 1] = { ...last, entries: [...last.entries, change] };
 }
 
-/** Add a row to a feature's table, or replace the one with its key. */
+/** Adds a row to a feature's table, or replaces the row that has the same key. */
 export function putRow<Row>({ market, tables }: Transaction, table: Table<Row>, row: NoInfer<Row>): void {
   memoryTable(market, table).put(row, market.stateHash);
   tables.put(table, row);
@@ -239,7 +245,7 @@ export function rememberInSession(
   transaction.market.stateHash.add(hash);
 }
 
-/** Remove the answer for `sequence`, if there is one, from the session and from the state hash. */
+/** Deletes the stored reply for a sequence number, if there is one, from the session and from the state hash. */
 export function forgetInSession(transaction: Transaction, session: Session, sequence: number): void {
   const held = removeAnswer(session.answers, sequence);
   if (held === undefined) return;
@@ -248,7 +254,7 @@ export function forgetInSession(transaction: Transaction, session: Session, sequ
   else transaction.forgotten.push({ session: session.id, sequence });
 }
 
-/** Store the answer to a request with an idempotency key. */
+/** Stores the reply to a request that has an idempotency key. */
 export function rememberKey(transaction: Transaction, answer: StoredReply): void {
   const { id } = answer;
   assert(id.kind === "key", "a reply that is stored by idempotency key must have a key");
@@ -258,12 +264,12 @@ export function rememberKey(transaction: Transaction, answer: StoredReply): void
   transaction.keyAnswers.add(answer);
 }
 
-/** The newest answer for the idempotency key: from this transaction if it has one, otherwise from the store. */
+/** Returns the newest reply for an idempotency key: from this transaction if it has one, otherwise from the store. */
 export function findKeyAnswer(transaction: Transaction, key: Hash128): StoredReply | undefined {
   return transaction.keyAnswers?.get(key) ?? transaction.stored.answer(key);
 }
 
-/** Remove the session and all of its answers. */
+/** Removes a session and all its stored replies. */
 export function closeSession(transaction: Transaction, session: Session): void {
   for (const { sequence } of allAnswers(session.answers)) forgetInSession(transaction, session, sequence);
   transaction.market.sessions.delete(session.id);
@@ -271,8 +277,8 @@ export function closeSession(transaction: Transaction, session: Session): void {
 }
 
 /**
- * Include the changed items and the journal in the state hash. An item that changed several times is hashed once. To be
- * called between commands, because a command may add several entries to its row of the journal.
+ * Adds the changed items and the new journal rows to the state hash. An item that changed several times is hashed once.
+ * Call it only between commands, because a command may add several changes to its journal row.
  */
 function updateStateHash(transaction: Transaction): void {
   const { stateHash, schema } = transaction.market;
@@ -287,7 +293,7 @@ function updateStateHash(transaction: Transaction): void {
   transaction.unhashed.length = 0;
 }
 
-/** Publish the state hash at the market's current position. */
+/** Records the state hash at the current position in `market.hashes`, where replicas can compare it. */
 export function publishHash(transaction: Transaction): void {
   updateStateHash(transaction);
   const { market } = transaction;

@@ -21,7 +21,7 @@ function net(movements: readonly StockMovement[]): readonly string[] {
   return sums.filter((line) => !line.endsWith(": 0 0")).sort();
 }
 
-test("the feed of changes shows what the ledger has moved, for every command", () => {
+test("for every command, the stock movements in the change feed equal those that the ledger made", () => {
   fc.assert(
     fc.property(fc.array(someCommand, { maxLength: 80, size: "max" }), (commands) => {
       const shop = openShop();

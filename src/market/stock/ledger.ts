@@ -20,8 +20,8 @@ import { findLocation, type Location } from "./locations.ts";
 import type { stockRefusals } from "./stock-refusals.ts";
 
 /**
- * The ledger's accounts: `supply` is outside the market, `free` can be bought, `held` is reserved, and `customers` has
- * traded units.
+ * The ledger's accounts. `supply` is outside the market (the shop's suppliers and write-offs), `free` can be bought,
+ * `held` is reserved by holds, and `customers` has the units that were sold.
  */
 export type Account = "supply" | "free" | "held" | "customers";
 
@@ -67,7 +67,10 @@ export function moveUnits(
   recordItemChange(transaction, item);
 }
 
-/** Counts written-off units, so that imports can distinguish them from stock edits. The caller moves them. */
+/**
+ * Adds to an item's count of written-off units, so that imports can tell write-offs from stock edits. The caller moves
+ * the units.
+ */
 export function countWriteOff(
   market: Market,
   item: Mutable<Item>,
@@ -83,7 +86,10 @@ export function countWriteOff(
     );
 }
 
-/** Counts sold units as still on the shelf (`sign` 1), or no longer (-1). Committed units are a part of `customers`. */
+/**
+ * Marks sold units as awaiting shipment (`sign` 1), or removes that mark (-1). Either way they stay in the account
+ * `customers`.
+ */
 export function commitUnits(transaction: Transaction, parts: readonly LinePart[], sign: 1 | -1): void {
   for (const part of parts) {
     const { id, location } = part;
@@ -102,7 +108,10 @@ export function commitUnits(transaction: Transaction, parts: readonly LinePart[]
   }
 }
 
-/** Moves units from one shelf to another, and leaves them booked where they are. See rebooking.ts. */
+/**
+ * Records that units physically moved from one location to another, without changing where they are booked. See
+ * rebooking.ts.
+ */
 export function displaceUnits(
   transaction: Transaction,
   item: Mutable<Item>,
@@ -126,7 +135,10 @@ export function displaceUnits(
   recordItemChange(transaction, item);
 }
 
-/** Item rows share the `places` array, so it is replaced and never modified. */
+/**
+ * Applies a change to an item's stock at one location, and returns the new stock there. The `places` array is replaced,
+ * never modified, because earlier rows of the item share it.
+ */
 function changePlace(
   market: Market,
   item: Mutable<Item>,
@@ -159,7 +171,10 @@ function changePlace(
   return place;
 }
 
-/** Moves everything that the line takes. An item without a stock of its own takes its units from `supply`. */
+/**
+ * Moves all units of an order line, including a bundle's components, between two accounts. A bundle without its own
+ * stock uses `supply` in place of `free`.
+ */
 export function moveLine(transaction: Transaction, line: OrderLine, from: Account, to: Account): void {
   const { market } = transaction;
   if (isPlainLine(line)) return moveUnits(transaction, itemWithId(market, line.id), from, to, line.quantity);
@@ -170,7 +185,10 @@ export function moveLine(transaction: Transaction, line: OrderLine, from: Accoun
   return undefined;
 }
 
-/** Moves an order line's units, and adds them to the item's volume. Reversing an order leaves the volume as it is. */
+/**
+ * Moves an order line's units like `moveLine`, and adds them to the item's traded volume. Cancellations and returns do
+ * not lower the volume.
+ */
 export function tradeLine(transaction: Transaction, line: OrderLine, from: Account, to: Account): void {
   (itemWithId(transaction.market, line.id) as Mutable<Item>).volume += line.quantity;
   moveLine(transaction, line, from, to);
@@ -209,8 +227,8 @@ export function maxStock(market: Market): number {
 }
 
 /**
- * Check a change of the item's stock at `default` by `units`, which is negative for a removal. Returns `undefined` if it is
- * possible. `line` is the index of the order's line, if an order causes the change.
+ * Checks whether the item's stock at the location `default` can change by `units`, which is negative for a removal.
+ * Returns a refusal, or `undefined` if it can. `line` is the index of the order line that causes the change, if any.
  */
 export function stockRefusal(
   market: Market,

@@ -1,10 +1,13 @@
-/** Changes the links of items (item-links.ts). The caller has checked the change, and records it. */
+/**
+ * Changes an item's product and components (item-links.ts). The caller validates the change beforehand, and records it
+ * afterwards.
+ */
 import type { ItemLinks, ProductRequest, UsesRequest } from "../items/item-links.ts";
 import { setLinks, variantsOf } from "../items/item-table.ts";
 import { changedTerms, type StoredTerms } from "../items/item-terms.ts";
 import { type Item, type Market, resolveItem } from "../state/market.ts";
 
-/** Updates the item's links. `undefined` removes a field. */
+/** Updates an item's product or components. A field that is set to `undefined` is removed. */
 export function changeLinks(
   market: Market,
   item: Item,
@@ -15,7 +18,10 @@ export function changeLinks(
   setLinks(market, item, (product ?? uses) && links);
 }
 
-/** The item takes the product's spelling and terms from the existing variants. Its purchases count from now on. */
+/**
+ * Makes the item a variant of a product. It takes the product's spelling and terms of sale from the existing variants.
+ * Only its purchases from now on count towards the product's limit.
+ */
 export function joinProduct(market: Market, item: Item, request: ProductRequest): void {
   const siblings = variantsOf(market, request.name);
   const own = item.links?.product;

@@ -1,4 +1,6 @@
-/** The market's locations. The kernel has their table, because the ledger moves units between them. */
+/**
+ * The market's stock locations. Their table is here and not in a feature, because the ledger moves units between them.
+ */
 import { type Described, flag, integer, record } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import { defaultLocation, locationName, type StockMovement } from "../items/item-stock.ts";
@@ -17,7 +19,7 @@ export const locationRow = record("a location", {
 });
 export type Location = Described<typeof locationRow>;
 
-/** Locations are never changed or removed, because orders name them. */
+/** Indexes the locations. They are never changed or removed, because orders refer to them by name. */
 class LocationIndex implements TableIndex<Location> {
   /** The locations, keyed by their folded names, in the order of their ids. */
   readonly byName = new Map<string, Location>();
@@ -57,14 +59,17 @@ export const allLocations = (market: Market): readonly Location[] => [
 export const findLocation = (market: Market, name: string): Location | undefined =>
   indexOf(market, locationsTable).byName.get(foldName(name));
 
-/** The caller must ensure that the name is free, and that the market has room. */
+/** Adds a location. The caller must ensure that its name is free, and that the limit on locations is not reached. */
 export function createLocation(transaction: Transaction, { name, sells }: Omit<Location, "id">): Location {
   const row = { id: indexOf(transaction.market, locationsTable).byName.size, name, sells };
   putRow(transaction, locationsTable, row);
   return row;
 }
 
-/** Whether a new line can have several parts (order-line.ts): an item uses others, or there are locations. */
+/**
+ * Whether the market has bundles or extra locations, so that one order line may take from several stocks
+ * (order-line.ts).
+ */
 export const hasParts = (market: Market): boolean =>
   market.users.size > 0 || rowsOf(market, locationsTable).size > 0;
 

@@ -1,7 +1,8 @@
 /**
- * A parcel can leave from another location than the one at which its order is booked. Orders and holds keep their booking,
- * and each location records in `displaced` how its shelf differs from its books. After every command, `rebookUnits`
- * removes as much of that difference as it can. So a location never has more units for sale than on its shelf.
+ * A parcel can leave from another location than the one at which its units are booked. Orders and holds keep their
+ * booked location, and each location records in `displaced` how its physical stock differs from its booked stock. After
+ * every command, `rebookUnits` moves free units between locations in the books, to remove as much of that difference as
+ * it can. So a location never offers more units for sale than it physically has.
  */
 import { list, optional, record, signed } from "../../lib/codec.ts";
 import { change } from "../changes/change.ts";
@@ -29,12 +30,15 @@ export const unitsRebooked = change({
   followsStockRelease: true,
 });
 
-/** `short` has fewer units on its shelf than on its books, and `surplus` has more. */
+/**
+ * Rebooks free units from the location `short`, which physically has fewer units than are booked there, to `surplus`,
+ * which has more.
+ */
 function rebookBetween(transaction: Transaction, item: Item, short: string, surplus: string): void {
   const stock = stockAt(item, short);
   const difference = Math.min(-(stock.displaced ?? 0), stockAt(item, surplus).displaced ?? 0);
-  // Units that were written off or handed over cannot have come from an empty location, so they came from the one with
-  // the surplus.
+  // A negative physical stock means that units were written off or handed over that this location did not have. They
+  // must have come from the location with the surplus.
   const gone = Math.min(difference, Math.max(0, -onHand(stock)));
   const free = Math.min(difference - gone, stock.quantity);
   moveUnits(transaction, item, "free", "supply", free, short);
@@ -70,8 +74,8 @@ function netMovements(movements: readonly StockMovement[]) {
 }
 
 /**
- * Rebooks the items that the current command has moved, and records both the rebooking and the command's displaced
- * units. `from` is the index of the command's first movement.
+ * Rebooks those items with displaced units that the current command has moved. One change records both the rebooking
+ * and the units that the command displaced. `from` is the index of the command's first movement.
  */
 export function rebookUnits(transaction: Transaction, from: number): void {
   const { market, movements } = transaction;

@@ -1,4 +1,4 @@
-/** The refusals that several features give. */
+/** The refusals about items and stock that several features share. */
 import { type Codec, constant, integer, type OptionalCodec, optional, varint } from "../../lib/codec.ts";
 import { locationName, perLocation } from "../items/item-stock.ts";
 import { laterRefusal, refusal } from "../state/reply.ts";
@@ -7,7 +7,7 @@ import { requestLimits } from "../values/request-limits.ts";
 
 const lineNumber = integer(0, requestLimits.linesPerOrder, "a line");
 
-/** The index of the order's line, from 0. It is absent when an item is changed. */
+/** The index, from 0, of the order line that caused a refusal. It is absent if an item edit was refused. */
 const line: OptionalCodec<number> = {
   isOptional: true,
   write: (writer, index) => writer.varint(index === undefined ? 0 : index + 1),
@@ -18,10 +18,16 @@ const line: OptionalCodec<number> = {
 };
 
 export const itemRefusalFields = { id: existingItemId, name: itemName };
-/** `requested` is summed over all lines of the item. `available` is the most that would have been accepted. */
+/**
+ * `requested` is the quantity summed over all lines that name the item. `available` is the most that would have been
+ * accepted.
+ */
 export const quantityRefusalFields = { requested: varint(), available: varint() };
 
-/** Set if the limit belongs to the item's product. The units are then summed over all variants. */
+/**
+ * `product` is set if the exceeded limit belongs to the item's product. The quantities are then summed over all its
+ * variants.
+ */
 export const productRefusalFields = { product: optional(1, text("a product")) };
 
 export const describeShortage = (short: { name: string; requested: number; available: number }): string =>
@@ -42,7 +48,7 @@ const shortage = laterRefusal(
     usedBy: optional(2, itemName),
     /** The locations to which the request was restricted. */
     locations: optional(4, perLocation(locationName)),
-    /** The request wanted everything from one location. */
+    /** Set if the request required all units to come from one location. */
     isWhole: optional(8, constant(true)),
   },
 );
@@ -68,12 +74,15 @@ export const unknownLocation = refusal(
   ({ location }) => location,
 );
 
-/** The item is a bundle without its own stock, so units cannot be added or removed. */
+/** Refuses to add or remove units of a bundle that has no stock of its own. */
 export const noOwnStock = refusal("no-own-stock", 52, { line, ...itemRefusalFields }, ({ name }) => name);
 
 export const unknownItem = refusal("item-not-found", 1, { line, item: text("an item") }, ({ item }) => item);
 
-/** Names the value that would exceed its limit. These texts are part of remembered answers, and must stay as they are. */
+/**
+ * Names the value that would exceed its limit in an `out-of-range` refusal. These strings are part of stored replies,
+ * so they must not change.
+ */
 export type Range =
   | "total"
   | "volume"

@@ -11,21 +11,21 @@ test("storing a row replaces and returns the previous row with that key", () => 
   assert.deepEqual([rows.get(1, "a"), rows.get(1, "c"), rows.size], [cell(1, "a", 7), undefined, 2]);
 });
 
-test("zero and the empty text are keys like any other", () => {
+test("0 and the empty string work as parts of a row's key", () => {
   const rows = new KeyedRows(cells, [cell(0, "", 1), cell(0, "a", 2)]);
   assert.deepEqual(rows.get(0, ""), cell(0, "", 1));
   rows.delete([0, ""]);
   assert.deepEqual(rows.all(), [cell(0, "a", 2)]);
 });
 
-test("deleting by a key prefix removes all rows of that group, and leaves no empty group", () => {
+test("deleting by the first part of a two-part key removes all rows with that prefix", () => {
   const rows = new KeyedRows(cells, [cell(1, "a"), cell(1, "b"), cell(2, "a"), cell(3, "a")]);
   rows.delete([1]);
   rows.delete([2, "a"]);
   assert.deepEqual([[...rows.groups.keys()], rows.size], [[3], 1]);
 });
 
-test("`all` sorts numbers by value, then texts, unless the table has an order of its own", () => {
+test("`all` returns rows sorted by key, or by the table's `compare` function if it has one", () => {
   const rows = [cell(10, "a", 1), cell(9, "b", 3), cell(9, "a", 2)];
   const valuesOf = (table: typeof cells): number[] =>
     new KeyedRows(table, rows).all().map(({ value }) => value);
@@ -51,7 +51,7 @@ test("a change set lists only the final state of a row, and omits a row that was
 });
 
 for (const table of sampleTables) {
-  test(`${table.name}: the rows and their number are right after any edits`, () => {
+  test(`table ${table.name}: after random puts and removals, KeyedRows has the same rows and size as a simple model`, () => {
     fc.assert(
       fc.property(edits(table), (made) => {
         const rows = new KeyedRows(table);
@@ -62,7 +62,7 @@ for (const table of sampleTables) {
     );
   });
 
-  test(`${table.name}: applying a change set's removals and then its rows reproduces all edits`, () => {
+  test(`table ${table.name}: applying a change set's removals and then its rows has the same effect as the original edits`, () => {
     fc.assert(
       fc.property(edits(table), edits(table), (earlier, made) => {
         const changes = new ChangeSet();

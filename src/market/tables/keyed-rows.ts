@@ -1,4 +1,4 @@
-/** The rows of one table by their keys, and the net effect of changes to them. */
+/** `KeyedRows` stores the rows of one table by key. `ChangeSet` collects the net effect of changes to tables. */
 import { type KeyPart, keyOf, type Table } from "./table.ts";
 
 /** A full key, or the first part of a two-part key, which matches all rows with that prefix. */
@@ -23,7 +23,10 @@ export class KeyedRows<Row> {
     return this.#rows.size + this.#grouped;
   }
 
-  /** For a two-part key, the rows grouped by its first part and then its second. Their order differs between replicas. */
+  /**
+   * For a two-part key, the rows by its first part and then by its second. The iteration order may differ between
+   * replicas.
+   */
   get groups(): ReadonlyMap<KeyPart, ReadonlyMap<KeyPart, Row>> {
     return this.#groups;
   }
@@ -38,7 +41,7 @@ export class KeyedRows<Row> {
     for (const group of this.#groups.values()) yield* group.values();
   }
 
-  /** Returns the matching rows in the table's order. */
+  /** Returns the matching rows, sorted by the table's `compare` function or else by key. */
   all(matches: (row: Row) => boolean = () => true): Row[] {
     const byKey = (a: Row, b: Row): number => {
       const [first, second] = [keyOf(this.table, a), keyOf(this.table, b)];
@@ -69,7 +72,9 @@ export class KeyedRows<Row> {
   }
 }
 
-/** What changed in one table. First `removed` applies, then `rows` replace those with the same keys. */
+/**
+ * What changed in one table. To apply it, first delete the keys in `removed`, and then insert or replace the `rows`.
+ */
 export interface TableChanges<Row = unknown> {
   readonly table: string;
   readonly removed: readonly KeyPrefix[];
@@ -89,7 +94,7 @@ export class ChangeSet {
     return found;
   }
 
-  /** Returns whether the row was not listed yet. */
+  /** Records a new or changed row. Returns true if this change set did not list the row yet. */
   put<Row>(table: Table<Row>, row: Row): boolean {
     return this.#of(table).rows.set(row) === undefined;
   }

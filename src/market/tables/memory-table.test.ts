@@ -29,7 +29,7 @@ function hashOf(of: Table<Cell>, rows: readonly Cell[]): HashSum {
 }
 
 for (const sample of sampleTables) {
-  test(`${sample.name}: the state hash and the index follow every edit of a loaded table`, () => {
+  test(`table ${sample.name}: every put and removal keeps the state hash and the table's index up to date`, () => {
     fc.assert(
       fc.property(edits(sample), edits(sample), (earlier, made) => {
         const loaded = expectedRows(sample, earlier);
@@ -48,13 +48,13 @@ for (const sample of sampleTables) {
   });
 }
 
-test("the index is built from the rows in the table's order", () => {
+test("a table's index receives the loaded rows sorted by the table's `compare` function", () => {
   const descending: Table<Cell> = { ...cells, compare: (a, b) => b.line - a.line };
   const { index } = new MemoryTable(mirrored(descending), [cell(2, "a"), cell(1, "a"), cell(3, "a")]);
   assert.deepEqual([...index.rows], [cell(3, "a"), cell(2, "a"), cell(1, "a")]);
 });
 
-test("a group is removed without hashing its rows again", (t) => {
+test("removing all rows with one key prefix updates the state hash without rehashing those rows", (t) => {
   const watched = { ...cells };
   const rows = [cell(1, "a"), cell(1, "b")];
   const memory = new MemoryTable(watched, rows);
@@ -64,7 +64,7 @@ test("a group is removed without hashing its rows again", (t) => {
   assert.deepEqual([stateHash.value(), hash.mock.callCount()], [[0, 0, 0, 0], 0]);
 });
 
-test("a table without a code is not in the state hash", () => {
+test("the rows of a table that has no `code` do not affect the state hash", () => {
   const memory = new MemoryTable(table({ ...cells, code: undefined }), []);
   const stateHash = new HashSum([1, 2, 3, 4]);
   memory.put(cell(1, "a"), stateHash);

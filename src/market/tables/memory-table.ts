@@ -9,7 +9,10 @@ export type ReadableRows<Row> = Pick<KeyedRows<Row>, "size" | "get" | "all" | "g
 export class MemoryTable<Row, Index> {
   readonly #rows: KeyedRows<Row>;
   readonly #index: TableIndex<Row> | undefined;
-  /** For a key of two parts: the sum of each group's hashes, so that a large group can be removed in one step. */
+  /**
+   * For a two-part key: the sum of the row hashes for each first part, so that a large group can be subtracted from the
+   * state hash in one step.
+   */
   readonly #groupHashes = new Map<KeyPart, HashSum>();
 
   constructor(table: Table<Row, Index>, rows: readonly Row[]) {

@@ -26,19 +26,22 @@ const adjustment = record("an adjustment", {
   label: optional(2, text("a label")),
   /** If absent, the adjustment applies to the whole order. */
   line: optional(4, lineIndex),
-  /** A tax that the prices already contain. */
+  /** Set for a tax that the prices already include. */
   included: optional(8, constant(true)),
-  /** A discount or tax that belongs to the shipping charge. */
+  /** Set for a discount or tax that applies to the shipping charge. */
   of: optional(16, choice(["shipping"])),
 });
 export type Adjustment = Described<typeof adjustment>;
 
-/** Validates an adjustment. The returned text completes a sentence that begins with the adjustment's name. */
+/**
+ * Validates an adjustment, such as a fee or a discount. The returned problem is a predicate, to be appended to the
+ * adjustment's name.
+ */
 export function adjustmentProblem({ kind, amountMinor, included, line, of }: Adjustment): string | undefined {
   if (of && kind !== "discount" && kind !== "tax") return 'is neither a discount nor a tax; leave out "of"';
   if (of && line !== undefined)
     return 'cannot belong to both a line and the shipping; leave out "line" or "of"';
-  if (Math.abs(amountMinor) > priceMinorMax) return "has too large an amount";
+  if (Math.abs(amountMinor) > priceMinorMax) return "has an amountMinor that is too large";
   if (kind === "discount" && amountMinor > 0) return "is a discount, so its amountMinor must be negative";
   if (kind !== "discount" && amountMinor < 0) return 'has a negative amountMinor; use the kind "discount"';
   return included && kind !== "tax" ? "is not a tax, so it cannot be included in the price" : undefined;
@@ -68,7 +71,10 @@ export const orderDetails = checked(
     metadata: optional(2, metadata),
     /** The hold's reference, if the confirmation gave the order a different reference. */
     holdReference: optional(4, text("a reference")),
-    /** The order whose returned units have paid `creditMinor` towards this one. */
+    /**
+     * Set if this order comes from an exchange. `of` is the original order, whose returned units paid `creditMinor`
+     * towards this one.
+     */
     exchange: optional(8, record("an exchange", { of: varint<OrderNumber>(), creditMinor: varint() })),
     /** The lines that need shipping. They are fixed when the order is placed, so that later item edits do not affect them. */
     shipping: optional(16, list(shippingLine, 1, linesPerOrder, "a number of lines")),

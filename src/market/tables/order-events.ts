@@ -36,7 +36,7 @@ export const lineQuantities = list(
 );
 export type LineQuantities = Described<typeof lineQuantities>;
 
-/** An event's personal texts. Erasing the customer removes every field except the position. */
+/** The personal data of an order event. Erasing the customer removes every field except the position. */
 const texts = record("an event's texts", {
   position: varint<Position>(),
   customer: orderFields.customer,
@@ -54,10 +54,13 @@ export const refundedParts = ["goods", "shipping", "fee"] as const;
 export const refundTarget = { of: optional(16, choice(refundedParts)), line: optional(32, lineIndex) };
 export type RefundTarget = RecordOf<typeof refundTarget>;
 
-/** Replies lack the position of an order's cancellation, so the refunds and reversals that follow it are marked. */
+/**
+ * Marks a refund or a reversal that came after the order's cancellation. A flag is needed because replies do not
+ * include the cancellation's position.
+ */
 const afterCancellation = optional(64, constant(true));
 
-/** Each order numbers its fulfilments from 1, in `id`. */
+/** The fields of each kind of order event. `id` is the number of a fulfillment, counted from 1 within its order. */
 export const eventFields = {
   fulfilled: {
     order,

@@ -1,6 +1,6 @@
 /**
- * A line of an order, or of a hold. It stores which units it took, so that exactly these are given back, however its
- * item has changed since.
+ * A line of an order or of a hold. It stores which components it took and from which locations, so that exactly those
+ * units are given back, even if the item has changed since.
  */
 import type { Described } from "../../lib/codec.ts";
 import { constant, extendedList, integer, list, optional, record } from "../../lib/codec.ts";
@@ -32,7 +32,7 @@ const plainFields = {
 
 const orderLine = record("an order's line", {
   ...plainFields,
-  /** The list is empty if the item had no stock of its own. */
+  /** The locations of the item's own units. The list is empty for a bundle that had no stock of its own. */
   from: from(0),
   uses: optional(
     2,
@@ -45,8 +45,8 @@ const orderLine = record("an order's line", {
         /** The component was hidden when its units were taken, so the buyer does not see it. */
         hidden: optional(2, constant(true)),
         /**
-         * The component had `coversBundles` when its units were taken, so they count towards its limits until they are
-         * given back.
+         * Set if the component had `coversBundles` when its units were taken. Those units then count towards the
+         * component's purchase limits until they are given back.
          */
         covered: optional(4, constant(true)),
       }),
@@ -90,7 +90,7 @@ function addParts(
     parts.push(location === defaultLocation ? { id, quantity } : { id, quantity, location });
 }
 
-/** Returns the units that the lines took from their own items and from their components. */
+/** Splits lines into "parts": the units taken from each item or component at each location. */
 export function partsOf(lines: readonly OrderLine[]): readonly LinePart[] {
   if (lines.every(isPlainLine)) return lines;
   const parts: LinePart[] = [];
@@ -101,7 +101,7 @@ export function partsOf(lines: readonly OrderLine[]): readonly LinePart[] {
   return parts;
 }
 
-/** The length of `partsOf(lines)`. */
+/** Returns the length of `partsOf(lines)` without building the list. */
 export function countParts(lines: readonly OrderLine[]): number {
   let count = 0;
   for (const { from, uses } of lines) {
@@ -125,7 +125,7 @@ export function lineMovements(
   }));
 }
 
-/** Extends the movements so that these parts become committed (`sign` 1) or uncommitted (-1). */
+/** Adds to the movements that these units become committed for shipping (`sign` 1), or stop being so (-1). */
 export function withCommitted(
   movements: readonly StockMovement[],
   parts: readonly LinePart[],
@@ -186,7 +186,7 @@ function kindOfLine({ id, priceMinor, from, uses = [] }: OrderLine): string {
   return [id, priceMinor, form(from), ...used].join();
 }
 
-/** Joins adjacent lines that have the same item, price and uses. */
+/** Joins adjacent lines that have the same item, price and components. */
 export function joinLines(lines: readonly OrderLine[]): readonly OrderLine[] {
   const joined: OrderLine[] = [];
   for (const line of lines) {

@@ -1,4 +1,4 @@
-/** The rows that the kernel keeps itself: items, orders with what happened to them, and sessions. */
+/** The rows that belong to no feature: items, orders with their cancellations and returns, and front-end sessions. */
 import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import {
   type Codec,
@@ -35,10 +35,10 @@ import { committedUnits, type OrderEvent, orderEvents } from "./order-events.ts"
 import { orderLines } from "./order-line.ts";
 import { rowHash, table } from "./table.ts";
 
-/** Lets a row be built step by step, so that absent properties stay absent. */
+/** Removes `readonly`, so that a row can be built step by step and absent properties stay absent. */
 export type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
 
-/** A row of a table. */
+/** The type of a table's rows. */
 export type RowOf<T extends { readonly row: unknown }> = Described<T["row"]>;
 
 export const itemsTable = table({
@@ -49,33 +49,36 @@ export const itemsTable = table({
   row: extendedRecord(
     record("an item", {
       id: existingItemId,
-      /** The canonical spelling. */
+      /** The item's name as the shop spells it. Requests may differ in the case of A–Z. */
       name: itemName,
       title: optional(1, text("a title")),
       topic: optional(2, text("a topic")),
       sku: optional(8, text("a sku")),
       terms: optional(32, storedTerms),
       priceMinor: price,
-      /** Units that can be bought now. A cancellation may have lifted them above the market's maximum. */
+      /** Units that can be bought now. After a cancellation this may exceed the market's maximum stock. */
       quantity: varint(),
       /** Units that are reserved for buyers; absent if there are none. */
       held: optional(16, integer(1, Number.MAX_SAFE_INTEGER, "a number of held units")),
-      /** Units traded so far on both sides, including cancelled orders. */
+      /** The total units of all buy and sell orders so far, including cancelled ones. */
       volume: varint(),
       /**
-       * Net units added other than by trades: the initial quantity, all restocks and all adjustments. It may be
-       * negative in a market that buys. At any position, quantity + held = supplied − bought + sold, over the orders that
-       * are not cancelled. A check uses this to recompute the stock from the orders.
+       * The net units that the shop has put into stock: the initial quantity, restocks and stock edits. It may be
+       * negative in a market that accepts sell orders. At any position, quantity + held = supplied − bought + sold,
+       * over the orders that are not cancelled. Consistency checks use this to recompute the stock from the orders.
        */
       supplied: signed(4),
-      /** The position of the last change. */
+      /** The position of the last command that changed this item. */
       changed: varint<Position>(),
       links: optional(64, itemLinks),
       places: optional(128, itemPlaces),
     }),
     2,
     {
-      /** The units written off from orders or holds at `default`. They lowered the supply, but not `quantity`. */
+      /**
+       * The units written off from orders or holds at the location `default`. They lowered `supplied`, but not
+       * `quantity`.
+       */
       writtenOff: optional(1, varint()),
       /** Sold units that are not shipped yet, at all locations; absent if there are none. */
       committed: optional(2, integer(1, Number.MAX_SAFE_INTEGER, "a number of committed units")),
@@ -106,7 +109,7 @@ export const orderRow = record("an order", {
   customer: orderFields.customer,
   details: optional(16, orderDetails),
 });
-/** An order as it was filled. Orders never change: a cancellation is a separate row. */
+/** An order as it was placed. Later changes, such as a cancellation, are separate rows. */
 export type OrderRow = Described<typeof orderRow>;
 export const orderHash = rowHash(2, orderRow);
 
@@ -121,7 +124,10 @@ export const cancellationHash = rowHash(4, cancellationRow);
 
 const returnedLine = { line: lineIndex, id: existingItemId, quantity };
 
-/** Units that a return has put back. Those at a location that does not sell are `aside`. */
+/**
+ * Units that a return has put back into stock. At a location that does not sell, they are counted in `aside` instead of
+ * `quantity`.
+ */
 const restockedUnits = record("restocked units", {
   id: existingItemId,
   quantity: varint(),
@@ -134,11 +140,14 @@ export const returnedFields = {
     record("a returned line", returnedLine),
     record("a returned line", {
       ...returnedLine,
-      /** If absent, the units went back to the line's own item at `default`, or were written off. */
+      /**
+       * The stocks that received the units. If absent, they went back to the line's own item at the location `default`,
+       * or were written off.
+       */
       moved: optional(1, list(restockedUnits, 0, requestLimits.partsPerOrder, "a number of parts")),
       /** Where the units went, if the request named a location. */
       location: optional(2, locationName),
-      /** The units had been shipped. */
+      /** Set if the returned units had been shipped. */
       fulfilled: optional(4, constant(true)),
       /** The committed stock that is released because unshipped units were returned. */
       uncommitted: optional(8, committedUnits),
@@ -150,9 +159,9 @@ export const returnedFields = {
   ),
   /** Whether the units can be bought again. */
   restocked: flag(1),
-  /** If absent, the refund is the price of the units. */
+  /** The amount refunded. If absent, it is the price of the returned units. */
   refundMinor: optional(2, varint()),
-  /** The order towards which the refund was credited, instead of being paid out. */
+  /** In an exchange, the new order to which the refund was credited instead of being paid out. */
   exchangedFor: optional(4, varint<OrderNumber>()),
 };
 
@@ -184,14 +193,16 @@ export interface OrderState extends OrderChanges {
 export type OrderHistory = Pick<OrderState, "order"> & Partial<OrderChanges>;
 
 /**
- * Marks in the encoding that returns follow. No cancellation can have this position, which belongs to the bootstrap
- * command.
+ * Announces returns or events in an encoded order, in the place of a cancellation's position. No cancellation can have
+ * position 1, which belongs to the bootstrap command.
  */
 const returnsMarker = 1;
 
 /**
- * Encodes an order's later changes, after the order itself: its returns, if there are any, and the position and time of
- * its cancellation, or 0. Events come first, announced by an empty list of returns.
+ * Encodes an order's later changes, which follow the order itself:
+ * 1. its events, if any, announced by `returnsMarker` and a 0 byte;
+ * 2. its returns, if any, announced by `returnsMarker`;
+ * 3. the position and time of its cancellation, or 0 if there is none.
  */
 export const orderChanges = {
   write(writer: ByteWriter, { cancellation, returns, events }: OrderChanges): void {
@@ -230,10 +241,10 @@ export const orderStateRow: Codec<OrderState> = {
   },
 };
 
-/** The maximum number of open sequences in one acknowledgement. */
+/** Maximum number of sequence numbers that one acknowledgement may list as still open. */
 export const openSequencesMax = 65_536;
 
-/** The unacknowledged sequence numbers under `below`, in ascending order. */
+/** The sequence numbers that are lower than a session's `below` but not acknowledged yet, in ascending order. */
 export const openSequences = list(varint(), 0, openSequencesMax, "a number of open sequences");
 
 export function openSequencesProblem({
@@ -255,7 +266,7 @@ export function openSequencesProblem({
 /** Higher than the sequence numbers of any session. */
 const sequenceLimit = 2 ** 50;
 
-/** The sessions of front-ends. Their unacknowledged answers are separate rows. */
+/** The sessions of front-ends. Their stored replies are separate rows. */
 export const sessionsTable = table({
   name: "sessions",
   since: 1,
@@ -266,7 +277,7 @@ export const sessionsTable = table({
       session: varint<SessionId>(),
       /** Every sequence below this one is acknowledged, except those in `open`. */
       below: varint(),
-      /** The tick of the last use. An idle session is closed after the answers' lifetime. */
+      /** The tick at which the session was last used. It is closed when it has been idle for `answerLifetimeTicks`. */
       tick: varint<Ticks>(),
       open: openSequences,
     }),
@@ -274,14 +285,14 @@ export const sessionsTable = table({
   ),
   columns: { session: "session", below: "below", open: "open", tick: "tick" },
   problem(rows, counters, { sessionsMax }) {
-    if (rows.length > sessionsMax) return `${rows.length} sessions are too many`;
+    if (rows.length > sessionsMax) return `the state has ${rows.length} sessions, which exceeds the limit`;
     const isPossible = rows.every(
       ({ session, tick }) => session >= 1 && session <= counters.position && tick <= counters.ticks,
     );
     return isPossible ? undefined : "a session is newer than the state";
   },
-  // After a restore, the session accepts no request without a stored reply, because it may have been answered after the
-  // backup.
+  // After a restore, the session refuses every request that has no stored reply, because that request may already have
+  // been answered after the backup was taken.
   restored: (row) => ({ ...row, below: sequenceLimit, open: [] }),
 });
 export type SessionRow = RowOf<typeof sessionsTable>;

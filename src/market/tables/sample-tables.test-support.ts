@@ -17,7 +17,7 @@ export const sampleTables = [cells, values] as const;
 
 export type Edit = { readonly put: Cell } | { readonly remove: KeyPrefix };
 
-/** There are few keys, so that edits often meet the same row. */
+/** Generates random puts and removals for a table. They use few keys, so that they often hit the same row. */
 export function edits({ key }: Table<Cell>): fc.Arbitrary<Edit[]> {
   const [line, column] = [fc.constantFrom(0, 9, 10), fc.constantFrom("", "a", "b")];
   const put = fc.tuple(line, column, fc.nat(99)).map((fields): Edit => ({ put: cell(...fields) }));

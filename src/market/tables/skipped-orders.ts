@@ -1,22 +1,23 @@
 /**
- * Order numbers that a restore has dropped, and that no order gets again. They are the only gaps in the numbers, so any
- * other missing order is damage.
+ * Order numbers that a restore has dropped, and that no order gets again. They are the only gaps in the numbering, so
+ * any other missing order means that data is damaged.
  *
- * A gap opens only with the order after it. So `nextOrder` is always one more than the number of the last order.
+ * A skipped range takes effect only when the next order is placed. So `nextOrder` is always one more than the number of
+ * the last order.
  */
 import { checked, type Described, record, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { integritySince } from "../versions.ts";
 import { table } from "./table.ts";
 
-/** The numbers from `first` up to, but not including, `next`. */
+/** The order numbers in the range [`first`, `next`). */
 const skippedRange = checked(
   record("skipped order numbers", { first: varint<OrderNumber>(), next: varint<OrderNumber>() }),
-  ({ first, next }) => (first < next ? undefined : "an empty range of order numbers"),
+  ({ first, next }) => (first < next ? undefined : "a range of skipped order numbers is empty"),
 );
 export type SkippedRange = Described<typeof skippedRange>;
 
-/** Each restore adds one row at most. */
+/** The ranges of skipped order numbers. Each restore adds at most one. */
 export const skippedOrdersTable = table({
   name: "skipped_orders",
   since: integritySince,
@@ -28,7 +29,10 @@ export const skippedOrdersTable = table({
 export const isSkipped = (skipped: readonly SkippedRange[], number: number): boolean =>
   skipped.some(({ first, next }) => number >= first && number < next);
 
-/** Returns `cursor`, or the first number after the skipped range that begins there. */
+/**
+ * Returns the order number `cursor`, unless a skipped range begins there. Then it returns the first number after that
+ * range.
+ */
 export const numberAt = (skipped: readonly SkippedRange[], cursor: number): number =>
   skipped.find(({ first }) => first === cursor)?.next ?? cursor;
 

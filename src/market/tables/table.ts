@@ -1,7 +1,7 @@
 /**
- * The description of a table of the market's state. It determines the rows' share of the state hash, the changes that
- * `apply` returns, the SQL table, and its part of copies, backups and checks. Every replica keeps all rows in memory,
- * so a feature must bound their number.
+ * `table()` declares a table of the market's state. The declaration determines how the rows are hashed, how `apply`
+ * reports their changes, their SQL table, and how they are copied, backed up and checked. Every replica keeps all rows
+ * in memory, so a feature must bound their number.
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import type { Codec } from "../../lib/codec.ts";
@@ -14,7 +14,7 @@ export type KeyPart = number | string;
 
 /** A structure that a feature derives from the rows, to find them by something else than their key. */
 export interface TableIndex<Row> {
-  /** Called for every change. `undefined` stands for no row. */
+  /** Called for every change of a row. `before` is undefined for an insertion, and `after` for a removal. */
   replace(before: Row | undefined, after: Row | undefined): void;
 }
 
@@ -29,23 +29,26 @@ export interface TableDescription<Row, Index> {
    */
   readonly code: number | undefined;
   /**
-   * A `record`. Each field is a column, and so is each field of a nested record. Lists, and nested records
-   * without a required field, are JSON.
+   * The codec of a row, which must be a `record`. Each field is an SQL column, and so is each field of a nested record.
+   * Lists, and nested records without a required field, are stored as JSON.
    */
   readonly row: Codec<Row>;
-  /** One or two fields that identify a row. They are numbers or texts. */
+  /** The names of the one or two fields that identify a row. Their values must be numbers or strings. */
   readonly key: readonly [string, string?];
-  /** All SQL columns in their order, with their fields. By default the fields' names in snake case. */
+  /** Maps each SQL column's name to its field, in column order. The default is the fields' names in snake case. */
   readonly columns?: Readonly<Record<string, string>>;
   /** Optional fields that were added after a release. Each is stored in an SQL table of its own, beside the row's key. */
   readonly later?: Readonly<Record<string, readonly [table: string, keyColumn: string, column: string]>>;
-  /** Whether erasing a customer removes `customer` and `reference` from the rows. Their key must be `position`. */
+  /**
+   * Whether erasing a customer removes `customer` and `reference` from this table's rows. If set, the table's key must
+   * be `position`.
+   */
   readonly isPersonal?: boolean;
   /** The sort order of `all()`. By default, rows are sorted by key. */
   compare?(a: Row, b: Row): number;
   /** Builds the index from all rows, which are passed in the table's sort order. */
   index?(rows: readonly Row[]): Index & TableIndex<Row>;
-  /** The units that the row keeps reserved. An item's `held` is their sum. */
+  /** Returns the units that the row reserves. An item's `held` must equal their sum over all rows. */
   reserves?(
     row: Row,
   ): readonly { readonly id: ItemId; readonly quantity: number; readonly location?: string }[];
@@ -63,7 +66,10 @@ export interface Table<Row = unknown, Index = unknown> extends TableDescription<
 
 const scratch = new ByteWriter(4_096);
 
-/** The state hash is the sum of all row hashes modulo 2^128. So anyone who has the rows can recompute it. */
+/**
+ * Creates the hash function for a table's rows. The state hash is the sum of all row hashes modulo 2^128, so anyone who
+ * has the rows can recompute it.
+ */
 export function rowHash<Row>(code: number, codec: Codec<Row>): (row: Row) => Hash128 {
   return (row) => {
     scratch.reset();
@@ -91,7 +97,7 @@ export function rowsIn<Row>(state: object, { name }: Pick<Table<Row>, "name" | "
   return (state as Readonly<Record<string, readonly Row[] | undefined>>)[name] ?? [];
 }
 
-/** Builds the fields of a state that contain the rows of these tables. */
+/** Builds an object with one field per table, named after the table, whose rows `rowsOf` supplies. */
 export function tablesWith<T extends Pick<Table, "name">>(
   tables: readonly T[],
   rowsOf: (table: T) => Iterable<unknown>,

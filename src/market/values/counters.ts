@@ -11,13 +11,13 @@ export interface Counters {
   /** The rules version in force. */
   readonly rules: number;
   /**
-   * The market keeps answers in the form of rules version 1 until this tick. 0 if there are none, or if version 1
-   * is still in force.
+   * Until this tick, replies may still be stored under idempotency keys in the form of rules version 1. It is 0 if the
+   * market never used that version, or still does.
    */
   readonly earlierKeysUntil: Ticks;
   /**
-   * The time that decides sale dates, in Unix milliseconds. It follows the times of the entries, but stands still while
-   * they are a little behind it (`clockStepMsMax` in rules.ts). 0 before rules version 4.
+   * The time against which sale dates are checked, in Unix milliseconds. It follows the timestamps of log entries, but
+   * ignores small steps backwards (`clockStepMsMax` in rules.ts). It is 0 before rules version 4.
    */
   readonly time: number;
   /** The state hash at `position`. */

@@ -7,7 +7,7 @@ import { byDepth } from "../../lib/depth.test-support.ts";
 import { customerKey } from "./customer-key.ts";
 import { tooManyCodePoints } from "./names.ts";
 
-test("spellings of one customer have one key", () => {
+test("spellings of a customer that differ in white space, invisible characters or an e-mail address's case normalise alike", () => {
   for (const [key, ...spellings] of [
     [
       "a@example.org",
@@ -24,12 +24,12 @@ test("spellings of one customer have one key", () => {
     for (const spelling of spellings) assert.equal(customerKey(spelling), key, JSON.stringify(spelling));
 });
 
-test("ids that are not e-mail addresses keep their case", () => {
+test("normalising a customer id that is not an e-mail address keeps its case", () => {
   for (const id of ["cus_NffrFeUf", "Ann Lee", "aB3@tenant", "@Ann:example.org", "Ann @example.org"])
     assert.equal(customerKey(id), id);
 });
 
-test("normalising a customer key again does not change it, and the key can be stored", () => {
+test("a normalised customer name is non-empty, within the length limit, and unchanged by normalising it again", () => {
   const unit = fc.oneof(anyCharacter, fc.constantFrom(..."İΣςA@. \u200B\u0301\u0307\u0344\u0958"));
   const text = fc.string({ unit, maxLength: 60 });
   const address = fc.tuple(text, text).map(([local, domain]) => `${local}@${domain}.org`);
@@ -41,7 +41,7 @@ test("normalising a customer key again does not change it, and the key can be st
   fc.assert(fc.property(fc.oneof(text, address), holds), { numRuns: byDepth(300, 3_000), examples });
 });
 
-test("keys are the same under this version of Node as when rules version 5 was released", () => {
+test("customer names normalise the same under this version of Node as when rules version 5 was released", () => {
   const hash = createHash("sha256");
   for (let code = 0x20; code < 0x1_0000; code++)
     hash.update(customerKey(`E${String.fromCharCode(code)}\u0301@example.org`), "utf16le");

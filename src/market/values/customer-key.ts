@@ -1,11 +1,11 @@
 /**
- * The form in which customers are compared, by limits, filters and erasure. Two spellings are the same customer if they
- * differ only in white space, invisible characters or Unicode normal form. E-mail addresses may also differ in case; other
- * ids may not, because many are case-sensitive. Orders and holds keep the text as it was sent.
+ * Normalises customer names, so that purchase limits, filters and erasure can compare them. Two spellings are the same
+ * customer if they differ only in white space, invisible characters or Unicode normal form. E-mail addresses may also
+ * differ in case; other ids may not, because many are case-sensitive. Orders and holds keep the text as it was sent.
  *
- * The market's state depends on this form, so it must be the same under every version of Node, for ever. Therefore all
- * sets of characters are listed here, and Unicode's tables are used only for characters that were assigned long ago:
- * their normal forms and lower cases never change (Unicode's stability policies).
+ * The market's state depends on this normalisation, so it must be the same under every version of Node, for ever.
+ * Therefore all sets of characters are listed here, and Unicode's tables are used only for characters that were
+ * assigned long ago: their normal forms and lower cases never change (Unicode's stability policies).
  */
 import { cleanName, tooManyCodePoints } from "./names.ts";
 
@@ -16,15 +16,16 @@ const invisiblePattern = anyOf(
 );
 
 /**
- * Latin, Greek, Cyrillic, Armenian, Hangul and kana, with their combining marks. Front-ends normalise all scripts, so
- * only characters that an invisible character separated remain to be composed here.
+ * The scripts that are normalised here: Latin, Greek, Cyrillic, Armenian, Hangul and kana, with their combining marks.
+ * Front-ends have already converted the text to NFC, so this only composes characters that an invisible character had
+ * separated.
  */
 const stableScriptsPattern = anyOf(
   "!-~\\u00A1-\\u0377\\u0384-\\u038A\\u038C\\u038E-\\u03A1\\u03A3-\\u052F\\u0531-\\u0556\\u0561-\\u0587\\u1100-\\u11FF" +
     "\\u1E00-\\u1EFF\\u3041-\\u3096\\u3099-\\u30FF\\uAC00-\\uD7A3",
 );
 
-/** Printable ASCII without spaces and capitals. Most customers match, and are their own key. */
+/** Printable ASCII without spaces and capitals. Most customer names match, and need no normalisation. */
 const plainAsciiPattern = /^[!-@[-~]+$/;
 const emailAddress = /^[^ @]+@[^ @]+\.[^ @]+$/;
 
@@ -32,12 +33,15 @@ function anyOf(characters: string): RegExp {
   return new RegExp(`[${characters}]+`, "gu");
 }
 
-/** `İ` would become two characters, and `Σ` depends on its place in the word. */
+/**
+ * Converts to lower case, with two exceptions to Unicode's rules: `İ` would become two characters, and the result for
+ * `Σ` would depend on its place in the word.
+ */
 const lowerCase = (text: string): string => text.replaceAll("İ", "i").toLowerCase().replaceAll("ς", "σ");
 
 /**
- * Returns the normalised customer. It is never empty, and within the length limit for names if `customer` is. The
- * function is idempotent.
+ * Returns the normalised form of a customer's name. It is never empty, and within the length limit for names if
+ * `customer` is. The function is idempotent.
  */
 export function customerKey(customer: string): string {
   if (plainAsciiPattern.test(customer)) return customer;
@@ -47,7 +51,7 @@ export function customerKey(customer: string): string {
     const composed = run.normalize("NFC");
     return ignoresCase ? lowerCase(composed).normalize("NFC") : composed;
   });
-  // A few characters have a longer normal form.
+  // Normalising makes a few characters longer. If the name then exceeds the length limit, use it without that step.
   return (tooManyCodePoints(key) ? cleaned : key) || " ";
 }
 

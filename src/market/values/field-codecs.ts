@@ -25,7 +25,10 @@ export function text(what: string): Codec<string> {
   };
 }
 
-/** A text that an item will have, such as its title. It must pass the validation of definitions. */
+/**
+ * A codec for a text that is stored in an item, such as its title. Decoding applies the same checks as for a market
+ * file.
+ */
 export function itemText(
   what: string,
   problemOf: (text: string) => string | undefined = textProblem,
@@ -36,7 +39,9 @@ export function itemText(
   });
 }
 
-/** Decoding copies these bytes, because they outlive the frame or log entry that carried them. */
+/**
+ * A codec for bytes that copies them when decoding, so that they can outlive the frame or log entry that carried them.
+ */
 export const ownBytes: Codec<Uint8Array> = { ...bytes, read: (reader) => new Uint8Array(reader.bytes()) };
 
 export const hash: Codec<Hash128> = {
@@ -59,7 +64,7 @@ export const quantity = integer(requestLimits.quantityMin, requestLimits.quantit
 /** The index of an order's line, from 0. */
 export const lineIndex = integer(0, requestLimits.linesPerOrder - 1, "a line");
 
-/** The fields that an order has as a request and as a row. */
+/** The fields that order requests and stored orders share. */
 export const orderFields = {
   side: either(1, "buy", "sell"),
   /** Whether the request named a single item or a list of lines. The reply has the same shape. */
@@ -69,8 +74,8 @@ export const orderFields = {
 } as const;
 
 /**
- * Refuses versions that this program does not know: a newer program wrote the entry, and applying it under other
- * rules would diverge.
+ * A codec for a rules version. It rejects versions that this program does not know: a newer release wrote the entry,
+ * and applying it under other rules would make this replica diverge.
  */
 export function rulesVersion(least: number, latest: number): Codec<number> {
   return checked(varint(), (version) =>

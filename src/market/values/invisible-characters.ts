@@ -9,7 +9,9 @@
 
 const invisiblePattern = /[\p{Default_Ignorable_Code_Point}\u2800\uFFF9-\uFFFB]/u;
 
-/** Signs that suppress a vowel. A joiner after one selects a ligature or separate letters. */
+/**
+ * Viramas: the signs that suppress a vowel in Indic scripts. A joiner after one selects a ligature or separate letters.
+ */
 const viramas =
   "\\u094D\\u09CD\\u0A4D\\u0ACD\\u0B4D\\u0BCD\\u0C4D\\u0CCD\\u0D3B\\u0D3C\\u0D4D\\u0DCA\\u1039\\u17D2\\u1B44\\u1BAA\\uA953\\uA9C0";
 const cursiveScripts =
@@ -26,7 +28,7 @@ const emoji =
 const requiredInvisiblePattern = new RegExp(
   [
     `(?<=[${viramas}])[\\u200C\\u200D]`,
-    // Bengali ra before a ya-phalaa; Khmer letters before a register shifter.
+    // Joiners that Bengali needs between the letter ra and a ya-phalaa, and Khmer before a register shifter.
     "(?<=\\u09B0)\\u200D(?=\\u09CD)|(?<=[\\u1780-\\u17A2])\\u200C(?=[\\u17C9\\u17CA])",
     // A non-joiner between two letters that would otherwise join; a joiner that gives a single letter its joined
     // form.
@@ -39,7 +41,10 @@ const requiredInvisiblePattern = new RegExp(
   "gv",
 );
 
-/** Names of the characters that people are most likely to paste. Others are reported by number only. */
+/**
+ * The Unicode names of the invisible characters that people are most likely to paste. Others are reported by code point
+ * only.
+ */
 const names: Readonly<Record<string, string>> = {
   "00AD": "SOFT HYPHEN",
   "034F": "COMBINING GRAPHEME JOINER",
@@ -78,7 +83,10 @@ function nameOf(code: number): string | undefined {
   return names[code.toString(16).toUpperCase().padStart(4, "0")];
 }
 
-/** The first invisible character that the text does not need, such as `U+200B ZERO WIDTH SPACE`. */
+/**
+ * Describes the first invisible character that the text does not need, such as `U+200B ZERO WIDTH SPACE`. Returns
+ * undefined if there is none.
+ */
 export function invisibleCharacter(text: string): string | undefined {
   if (!invisiblePattern.test(text)) return undefined;
   const code = invisiblePattern.exec(text.replace(requiredInvisiblePattern, ""))?.[0].codePointAt(0);

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { metadataBytes, metadataProblem } from "./metadata.ts";
 
-test("metadata is measured in bytes of UTF-8", () => {
+test("the size of metadata is the number of UTF-8 bytes in its keys and values", () => {
   for (const value of ["", "Harbour Street", "two\nlines", "Straße", "東京", "🎁"])
     assert.equal(metadataBytes([{ key: "k", value }]), 1 + Buffer.byteLength(value), value);
 });
 
-test("keys and values are limited in code points", () => {
+test("metadata keys may have 40 code points and values 500, whether letters or emoji", () => {
   for (const character of ["a", "🎁"]) {
     const problem = (key: number, value: number): string =>
       metadataProblem([{ key: character.repeat(key), value: character.repeat(value) }]) ?? "";

@@ -1,4 +1,7 @@
-/** The shop's own texts on a hold or an order. They are pairs in the order of their keys, so that a map has one encoding. */
+/**
+ * Metadata: key-value strings that the shop attaches to a hold or an order. The pairs are sorted by key, so that equal
+ * metadata has one encoding.
+ */
 import { checked, type Described, list, nullable, record, string } from "../../lib/codec.ts";
 
 export const metadataLimits = { keys: 20, keyCodePoints: 40, valueCodePoints: 500, bytes: 2_048 } as const;
@@ -12,7 +15,7 @@ export type MetadataChange = readonly { readonly key: string; readonly value: st
 const utf8 = new TextEncoder();
 const printableAscii = /^[ -~]*$/;
 
-// Metadata is checked whenever it is decoded, so these two functions avoid copying typical texts.
+// Metadata is validated whenever it is decoded, so `utf8Bytes` and `exceedsCodePoints` avoid copying typical strings.
 const utf8Bytes = (text: string): number => (printableAscii.test(text) ? text : utf8.encode(text)).length;
 const exceedsCodePoints = (text: string, max: number): boolean => text.length > max && [...text].length > max;
 
@@ -31,7 +34,7 @@ export function metadataProblem(pairs: MetadataChange): string | undefined {
       return `needs keys of 1 to ${keyCodePoints} characters`;
     if (key <= previous) return "has keys that are not in ascending order";
     if (exceedsCodePoints(value ?? "", valueCodePoints))
-      return `has more than ${valueCodePoints} characters under ${JSON.stringify(key)}`;
+      return `has more than ${valueCodePoints} characters in the value of ${JSON.stringify(key)}`;
     previous = key;
   }
   return undefined;
@@ -60,8 +63,8 @@ export function mergeMetadata(before: Metadata = [], change: MetadataChange = []
 }
 
 /**
- * Returns the given pairs, plus as many inherited pairs as fit. A buyer's oversized metadata must not make a paid order
- * fail.
+ * Returns the `given` metadata, plus as many `inherited` pairs as fit the limits. Leaving some out ensures that a
+ * buyer's metadata on a hold cannot make a paid order fail.
  */
 export function inheritMetadata(inherited: Metadata = [], given?: Metadata): Metadata | undefined {
   return inherited.reduce((kept, pair) => {

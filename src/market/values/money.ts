@@ -1,8 +1,9 @@
 /**
- * Amounts are integers in the currency's minor unit. A decimal is built from their digits, never by division.
+ * Formats amounts of money, which are integers in the currency's minor unit. The decimal is built from the digits,
+ * never by division.
  */
 
-/** The amount as a JSON number, exact: 1799 with two decimals is `17.99`, 1500 is `15`. */
+/** Formats an amount in minor units as an exact JSON number: with two decimals, 1799 is `17.99` and 1500 is `15`. */
 export function decimal(minor: number, decimals: number): string {
   if (decimals === 0) return String(minor);
   const text = String(minor).padStart(decimals + 1, "0");

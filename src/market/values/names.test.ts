@@ -15,18 +15,18 @@ for (const [written, clean] of [
   ["Fish\tCo", "Fish\tCo"],
   ["\ufeffFishCo", "\ufeffFishCo"],
 ] as const) {
-  test(`${JSON.stringify(written)} is cleaned to ${JSON.stringify(clean)}`, () => {
+  test(`cleaning the white space of the name ${JSON.stringify(written)} gives ${JSON.stringify(clean)}`, () => {
     assert.equal(cleanName(written), clean);
   });
 }
 
-test("a clean name does not change", () => {
+test("cleaning the white space of a name a second time changes nothing", () => {
   const text = fc.string({ unit: fc.constantFrom(" ", "\t", "\n", "\u00a0", "\u2003", "a", "É", "😀") });
   fc.assert(fc.property(text, (written) => cleanName(cleanName(written)) === cleanName(written)));
 });
 
-test("a name that cannot be a URL path segment is refused, but a name that merely contains one is accepted", () => {
-  for (const name of [".", ".."]) assert.match(newNameProblem(name) ?? "", /cannot stand in a URL/);
+test("the item names `.` and `..` are refused because URLs cannot contain them, but `...` and `a/../b` are accepted", () => {
+  for (const name of [".", ".."]) assert.match(newNameProblem(name) ?? "", /cannot be used in a URL/);
   for (const name of ["...", ".a", "a/../b"]) assert.equal(newNameProblem(name), undefined);
 });
 
@@ -47,7 +47,7 @@ for (const [text, character] of [
   ["می\u200cخواهم\u200b", "U+200B ZERO WIDTH SPACE"],
   ["FishCo\u{e0041}", "U+E0041"],
 ] as const) {
-  test(`${JSON.stringify(text)} is refused for ${character}`, () => {
+  test(`the new name ${JSON.stringify(text)} is refused because of the invisible character ${character}`, () => {
     assert.equal(newTextProblem(text), `has the invisible character ${character}; delete it`);
   });
 }
@@ -69,7 +69,7 @@ for (const [what, text] of [
   ["the flag of Wales", "🏴\u{e0067}\u{e0062}\u{e0077}\u{e006c}\u{e0073}\u{e007f}"],
   ["the flag of Iceland", "🇮🇸"],
 ] as const) {
-  test(`${what} keeps the invisible characters that it needs`, () => {
+  test(`a new name may contain the invisible characters that are needed to write ${what}`, () => {
     assert.equal(newTextProblem(text), undefined);
   });
 }

@@ -1,12 +1,12 @@
 /**
- * Validation and comparison of names.
+ * Validates and compares names.
  *
- * Comparison folds only A–Z and uses no Unicode tables. Orders depend on it, so every replica must compare alike,
- * even when the log is replayed years later. Replicas may run different versions of Node, whose Unicode tables
- * differ. A search decides nothing, so it folds every script (search-text.ts).
+ * Comparison ignores the case of A–Z only, and uses no Unicode tables. Orders depend on it, so every replica must
+ * compare alike, even when the log is replayed years later. Replicas may run different versions of Node, whose Unicode
+ * tables differ. A search changes no state, so it ignores case in every script (search-text.ts).
  *
- * `textProblem` and `nameProblem` hold for every text in the log. New texts are also cleaned and checked by
- * `newTextProblem` and `newNameProblem`. Older texts may fail these and stay as they are.
+ * Every text in the log passes `textProblem`, and every item name `nameProblem`. New texts are also cleaned, and
+ * checked by `newTextProblem` and `newNameProblem`. Older texts may fail these checks and stay as they are.
  */
 
 import { invisibleCharacter } from "./invisible-characters.ts";
@@ -14,20 +14,23 @@ import { requestLimits } from "./request-limits.ts";
 
 const upperCase = /[A-Z]/g;
 
-/** The form in which names are compared. */
+/** Converts A–Z to lower case, which gives the form in which names are compared. */
 export function foldName(name: string): string {
   return name.replace(upperCase, (letter) => letter.toLowerCase());
 }
 
 /** Unicode white space, listed explicitly because `\s` and `trim` have changed between versions. */
 const outerSpace = /[\t-\r \u0085\u00A0\u1680\u2000-\u200A\u2028\u2029\u202F\u205F\u3000]/;
-/** This pattern excludes tabs and line breaks: within a name they are mistakes, not spaces. */
+/**
+ * Runs of spaces inside a name. Tabs and line breaks are not included, so that validation rejects them as control
+ * characters.
+ */
 const innerSpaces = /[ \u00A0\u1680\u2000-\u200A\u2028\u2029\u202F\u205F\u3000]+/g;
 
 /** Printable ASCII without superfluous spaces. Most names match, and need no cleaning. */
 const plainName = /^[!-~]+(?: [!-~]+)*$/;
 
-/** Remove white space at both ends, and replace each run of spaces by a single one. */
+/** Removes white space at both ends, and replaces each run of spaces by a single one. */
 export function cleanName(text: string): string {
   if (plainName.test(text)) return text;
   let start = 0;
@@ -37,7 +40,10 @@ export function cleanName(text: string): string {
   return text.slice(start, end).replace(innerSpaces, " ");
 }
 
-/** What is wrong with a displayed text: a title, topic, reference or customer. `undefined` if it is valid. */
+/**
+ * Validates a displayed text, such as a title, topic, reference or customer. Returns the problem, or `undefined` if it
+ * is valid.
+ */
 export function textProblem(text: string): string | undefined {
   if (text.length === 0) return "is empty";
   if (!text.isWellFormed()) return "has half of a surrogate pair";
@@ -50,14 +56,14 @@ export function textProblem(text: string): string | undefined {
 }
 
 /**
- * What is wrong with `name` as an item's name. Slashes are allowed, since a URL can encode them as `%2F`. A name of
- * digits only is not, because a number in a URL is an item's id.
+ * Validates an item's name, and returns the problem if there is one. Slashes are allowed, since a URL can encode them
+ * as `%2F`. A name of only digits is not, because a number in a URL is an item's id.
  */
 export function nameProblem(name: string): string | undefined {
   const problem = textProblem(name);
   if (problem !== undefined) return problem;
   if (/^[0-9]+$/.test(name))
-    return "is all digits, which would be an item's id; choose a name with another character";
+    return "is all digits, which would be read as an item's id; add a letter or another character";
   return undefined;
 }
 
@@ -69,22 +75,25 @@ export function skuProblem(sku: string): string | undefined {
   return [...sku].length > skuCodePoints ? `is longer than ${skuCodePoints} code points` : undefined;
 }
 
-/** Additional check for a new text that has been cleaned. */
+/**
+ * Rejects unnecessary invisible characters in a new text, which must have passed `cleanName`. Stored texts are not
+ * checked.
+ */
 export function newTextProblem(text: string): string | undefined {
   if (tooManyCodePoints(text)) return undefined;
   const character = invisibleCharacter(text);
   return character && `has the invisible character ${character}; delete it`;
 }
 
-/** Additional check for a new item's name. */
+/** Rejects a new item's name if it is `.` or `..`, or has unnecessary invisible characters. */
 export function newNameProblem(name: string): string | undefined {
-  if (name === "." || name === "..") return "cannot stand in a URL; choose a name with another character";
+  if (name === "." || name === "..") return "cannot be used in a URL path; choose a name other than . or ..";
   return newTextProblem(name);
 }
 
 /**
- * Whether a text exceeds the limit for names. Counts code points only if the number of code units does not decide
- * it.
+ * Whether a text has more code points than a name may have. It counts them only if the text's UTF-16 length leaves that
+ * open.
  */
 export function tooManyCodePoints(text: string): boolean {
   if (text.length <= requestLimits.nameCodePoints) return false;

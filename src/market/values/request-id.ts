@@ -20,40 +20,46 @@ const sequenceId = record("a request id", {
   sequence: varint(),
 });
 /**
- * Identifies a request of a front-end. Sequence numbers ascend within a session. The market keeps each answer in
- * memory until the front-end acknowledges it.
+ * Identifies a request by its front-end's session and a sequence number, which ascends within the session. The market
+ * keeps each reply in memory until the front-end acknowledges it.
  */
 export type SequenceId = Described<typeof sequenceId>;
 
 const keyFields = { kind: constant("key"), key: hash };
 const keyId = record("a request id", keyFields);
-/** A client's key under rules version 1. For an order of a batch, `key` is the hash of `<key>/<i>`. */
+/**
+ * A request id made from a client's idempotency key, in the form of rules version 1. For order `i` of a batch, `key` is
+ * the hash of `<key>/<i>`.
+ */
 export type KeyId = Described<typeof keyId>;
 
 const place = integer(0, requestLimits.ordersPerBatch - 1, "a place in a batch");
 const batch = record("a place in a batch", {
   /** The order's index in the batch, from 0. */
   place,
-  /** Hash of the number of orders and of every order. */
+  /** The hash of the whole batch: its number of orders and their contents. */
   content: hash,
 });
 export type BatchMember = Described<typeof batch>;
 
-/** Hashes under which rules version 1 may have stored the answer: of the key with and without quotation marks. */
+/**
+ * The hashes under which rules version 1 may have stored the reply: those of the idempotency key with and without
+ * quotation marks.
+ */
 const legacyKeyHashes = list(hash, 0, 2, "a number of keys");
 const singleId = record("a request id", { kind: constant("client"), key: hash, earlier: legacyKeyHashes });
 /**
- * Identifies a request that a client sent with an `Idempotency-Key`. `key` is the key's hash. The answer is stored
- * for 30 days of ticks. Each order of a batch carries the batch's key, its own place, and a hash of the whole
- * batch, so that another batch under the same key is detected.
+ * Identifies a request that a client sent with an `Idempotency-Key`. `key` is that key's hash. The reply is stored for
+ * 30 days, counted in ticks. Each order of a batch carries the batch's key, its own index, and a hash of the whole
+ * batch, so that a different batch under the same key is detected.
  */
 export type ClientKeyId = Described<typeof singleId> & { readonly batch?: BatchMember };
 
 export type RequestId = SequenceId | ClientKeyId | KeyId;
 
 /**
- * The id under which an answer is stored. For a batch, the answer to the order decided first is stored under the
- * batch's key, with the order's `place`. The other answers have derived keys (`batchOrderKey`).
+ * The id under which a reply is stored. For a batch, the reply to the order decided first is stored under the batch's
+ * idempotency key, with that order's index in `place`. The other replies have derived keys (`batchOrderKey`).
  */
 export type AnswerId = SequenceId | (KeyId & { readonly place?: number });
 

@@ -7,11 +7,14 @@ import { isoTimeMax } from "../../lib/iso-time.ts";
 export const requestLimits = {
   bodyBytes: 4 * 1024 * 1024,
   linesPerOrder: 100,
-  /** Maximum parts in an order. A part is one combination of a line, an item and a location. */
+  /** Maximum number of "parts" in an order. A part is the units that one line takes of one item at one location. */
   partsPerOrder: 1_000,
-  /** Maximum parts in all returns of an order, so that the order still fits into a reply. */
+  /**
+   * Maximum number of parts (see `partsPerOrder`) in all returns of an order, so that the order still fits into a
+   * reply.
+   */
   returnedPartsPerOrder: 10_000,
-  /** Maximum parts in all fulfilments of an order and their cancellations. */
+  /** Maximum number of parts (see `partsPerOrder`) in all fulfillments of an order and their cancellations. */
   shippedPartsPerOrder: 5_000,
   adjustmentsPerOrder: 250,
   usesPerItem: 20,
@@ -32,7 +35,7 @@ export const requestLimits = {
   stockMax: 1_000_000_000_000,
   priceMinorMax: 1_000_000_000_000,
   totalMinorMax: Number.MAX_SAFE_INTEGER,
-  /** A new market may have this many items. Rules version 1 allows fewer to be added later. */
+  /** Maximum number of items. Before rules version 3, `add-item` stops at a lower limit. */
   itemsMax: 1_000_000,
   /** The latest sale date, in Unix milliseconds: the end of the year 9999. */
   timeMax: isoTimeMax,

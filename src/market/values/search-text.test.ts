@@ -12,7 +12,7 @@ for (const [what, ...texts] of [
   ["letters outside the basic plane", "𐐨𐐩", "𐐀𐐁"],
   ["white space and what is invisible", "Moss and Moor", " moss  and\u00a0moor", "Moss a\u200bnd Moor"],
 ] as const) {
-  test(`a search finds ${what} in any spelling`, () => {
+  test(`texts with ${what} have the same search form, however they are capitalised or spaced`, () => {
     for (const text of texts) assert.equal(searchForm(text), searchForm(texts[0]), text);
   });
 }

@@ -5,16 +5,16 @@
 import { cleanName } from "./names.ts";
 
 /**
- * Characters that a search ignores. They include the dot above a decomposed `İ`, so the search treats that letter as
- * `i`, like `ı`.
+ * Characters that a search ignores. They include the combining dot of a decomposed `İ`, so that `İ`, `ı` and `i` all
+ * match each other.
  */
 const ignoredCharacters = /\p{Default_Ignorable_Code_Point}|(?<=I)\u0307/gu;
 const plainAsciiPattern = /^[ -~]*$/;
 
 /**
- * Texts that differ only in case, white space or invisible characters have the same form. The text is converted to
- * lower case first, because some capitals (`ẞ`) have no upper case. Upper case then unifies `ß` with `SS`, and the
- * two forms of sigma.
+ * Normalises a text for searching, so that case, white space and invisible characters do not matter. The text is
+ * converted to lower case first, because some capitals (`ẞ`) have no upper case. Upper case then unifies `ß` with `SS`,
+ * and the two forms of sigma.
  */
 export function searchForm(text: string): string {
   const clean = cleanName(text);

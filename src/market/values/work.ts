@@ -12,8 +12,8 @@ export class EventLoopTurn {
   #done = 0;
 
   /**
-   * Call it after each piece of work: `if (turn.shouldYieldAfter(work)) await setImmediate();` It returns true at
-   * half the limit, because the next piece may take a whole turn.
+   * Call this after each piece of work: `if (turn.shouldYieldAfter(work)) await setImmediate();` It returns true once
+   * half of `workPerTurn` is used, because the next piece may take a whole turn.
    */
   shouldYieldAfter(work: number): boolean {
     this.#done += work;
@@ -31,7 +31,7 @@ export const smallWork = baseWork + 1;
 /** The assumed cost of a command that changes all lines of an order or hold, whose number is not known in advance. */
 export const unknownLinesWork = baseWork + 20;
 
-/** The additional work for each part (order-line.ts) beyond the lines that a command names. */
+/** The additional work for each component or extra location that an order line takes units from. */
 export const workPerPart = 2;
 
 /** Finding and changing an item's units takes one unit of work for this many of its locations. */

@@ -153,7 +153,7 @@ test("a malformed new item is refused with the reason, and a valid one has surpl
     [{ ...item, title: "" }, /title is empty/],
     [{ ...item, topic: 5 }, /topic must be a text/],
     [{ ...item, name: " " }, /name is empty/],
-    [{ ...item, name: "." }, /name cannot stand in a URL/],
+    [{ ...item, name: "." }, /name cannot be used in a URL/],
     [{ ...item, name: "fo\u200bx" }, /name has the invisible character U\+200B ZERO WIDTH SPACE/],
     [{ ...item, title: "fox\u00ad" }, /title has the invisible character U\+00AD SOFT HYPHEN/],
   ]);
