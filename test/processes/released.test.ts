@@ -104,6 +104,7 @@ for (const { format, rules } of [
   { format: 6, rules: 8 },
   { format: 7, rules: 9 },
   { format: "7-stocks", rules: 9 },
+  { format: 8, rules: 10 },
 ] as const) {
   // The standard depth opens the other directory of format 7, and the archive of this one.
   if (format === "7-stocks" && !isFullDepth) continue;
@@ -112,7 +113,7 @@ for (const { format, rules } of [
 }
 
 // The standard depth restores one market of each format. An archive begins with a backup.
-for (const format of isFullDepth ? ([2, 6, 7, "7-stocks"] as const) : [2]) {
+for (const format of isFullDepth ? ([2, 6, 7, "7-stocks", 8] as const) : [2]) {
   test(`a backup of format ${format} is restored completely`, async (t) => {
     const backup = join(temporaryDirectory(t), "market.backup");
     writeFileSync(backup, gunzipSync(readFileSync(releasedFile(format, "market.backup.gz"))));
@@ -122,7 +123,7 @@ for (const format of isFullDepth ? ([2, 6, 7, "7-stocks"] as const) : [2]) {
   });
 }
 
-for (const format of isFullDepth ? ([6, 7, "7-stocks"] as const) : ([6, "7-stocks"] as const)) {
+for (const format of isFullDepth ? ([6, 7, "7-stocks", 8] as const) : ([6, "7-stocks", 8] as const)) {
   test(`an archive of format ${format} is restored completely`, async (t) => {
     const archive = join(temporaryDirectory(t), "archive");
     unpack(format, archive, "archive.tar.gz");
@@ -132,7 +133,7 @@ for (const format of isFullDepth ? ([6, 7, "7-stocks"] as const) : ([6, "7-stock
   });
 }
 
-for (const format of isFullDepth ? ([1, 2, 6, 7, "7-stocks"] as const) : [1]) {
+for (const format of isFullDepth ? ([1, 2, 6, 7, "7-stocks", 8] as const) : [1]) {
   test(`a stopped replica of format ${format} is backed up as it is`, async (t) => {
     const [data, backup] = ["data", "backup"].map((name) => join(temporaryDirectory(t), name)) as [
       string,
