@@ -52,11 +52,11 @@ function createEventReader(cluster: ClusterStatus | undefined): EventReader {
   };
 }
 
-/** How to type a command for this market, with `VERB` for the subcommand. */
+/** How to type a command for this market, with `SUBCOMMAND` for the subcommand. */
 function commandTemplate(data: string): string {
   // Under `npm start`, the user has a checkout, so commands are shown as in the documentation.
   const script = process.env.npm_lifecycle_event === "start" ? "bazaar" : process.env.npm_lifecycle_event;
-  const command = invocationOf("VERB", { npm_lifecycle_event: script });
+  const command = invocationOf("SUBCOMMAND", { npm_lifecycle_event: script });
   return data === "data" ? command : `${command} --data ${data}`;
 }
 

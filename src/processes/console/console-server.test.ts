@@ -17,7 +17,7 @@ async function serve(
   reply = () => Response.json({ data: [] }),
   resource = "stocks",
 ) {
-  const names = { market: "stocks", resource, command: "bazaar VERB", data: "data" };
+  const names = { market: "stocks", resource, command: "bazaar SUBCOMMAND", data: "data" };
   const live = new LiveMarket({
     directory: "/nonexistent",
     first: { kind: "market", at: 0, ...names, topics: [], decimals: 2, rights },

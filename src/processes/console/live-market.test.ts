@@ -36,7 +36,7 @@ test("an open page sees a market stop and start again", { timeout: 20_000 }, asy
   const directory = mkdtempSync(join(tmpdir(), "bazaar-live-"));
   t.after(() => rmSync(directory, { recursive: true }));
   mkdirSync(join(directory, "logs"));
-  const names = { market: "stocks", resource: "stocks", command: "bazaar VERB", data: "data" };
+  const names = { market: "stocks", resource: "stocks", command: "bazaar SUBCOMMAND", data: "data" };
   const rights = { control: false, lab: false };
   const live = new LiveMarket({
     directory,

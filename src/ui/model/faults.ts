@@ -41,7 +41,7 @@ export function commandLines(
   request: FaultRequest,
   { command, data }: { readonly command: string; readonly data: string },
 ): readonly string[] {
-  const lines = subcommandsOf(request).map((subcommand) => command.replace("VERB", () => subcommand));
+  const lines = subcommandsOf(request).map((subcommand) => command.replace("SUBCOMMAND", () => subcommand));
   if (request.verb !== "lose-disk") return lines;
   const [kill = "", start = ""] = lines;
   return [kill, `rm -r ${data}/${request.name}`, start];

@@ -87,7 +87,7 @@ export interface MarketFacts {
   readonly rights: Rights;
   /** All topics by which the timeline's events can be filtered. */
   readonly topics: readonly string[];
-  /** A template for Bazaar's command line, in which `VERB` stands for the subcommand and its arguments. */
+  /** A template for Bazaar's command line, in which `SUBCOMMAND` stands for the subcommand and its arguments. */
   readonly command: string;
   /** The path of the data directory, ready to paste into a shell command. */
   readonly data: string;

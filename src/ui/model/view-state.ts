@@ -31,7 +31,7 @@ export const emptyView: ViewState = {
   resource: "stocks",
   rights: { control: false, lab: false },
   topics: [],
-  command: "bazaar VERB",
+  command: "bazaar SUBCOMMAND",
   data: "data",
   decimals: 2,
   cluster: undefined,

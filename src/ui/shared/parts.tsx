@@ -161,7 +161,7 @@ export function MissingPermission(props: {
 }): JSX.Element | null {
   const { state, right, text } = props;
   if (state.rights[right]) return null;
-  const command = state.command.replace("VERB", `console --${right}`);
+  const command = state.command.replace("SUBCOMMAND", `console --${right}`);
   return (
     <p class="hint">
       This console only shows. {text}: <code>{command}</code>

@@ -154,7 +154,7 @@ export function ClusterScreen({ state, actions }: ScreenProps): JSX.Element {
     return (
       <Empty>
         The market does not run. Replay shows its past. To start it:{" "}
-        <code>{state.command.replace("VERB", "up")}</code>
+        <code>{state.command.replace("SUBCOMMAND", "up")}</code>
       </Empty>
     );
   if (state.cluster === undefined) return <Empty>Waiting for the market …</Empty>;

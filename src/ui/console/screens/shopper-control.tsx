@@ -12,7 +12,7 @@ export function ShopperControl({ state, actions }: ScreenProps): JSX.Element {
     return (
       <Section title="Shoppers">
         <p>Let clients shop, and verify every answer:</p>
-        <Command lines={[command.replace("VERB", "shop --rate 20 --seconds 60")]} />
+        <Command lines={[command.replace("SUBCOMMAND", "shop --rate 20 --seconds 60")]} />
       </Section>
     );
   return (
