@@ -44,7 +44,7 @@ describe("a draining front-end", { concurrency: true, timeout: 25_000 }, () => {
     await until("the request to end", () => frontend.status().requests === 0);
   });
 
-  test("ends live streams, and new ones after their first event", async (t) => {
+  test("closes its open live streams, and closes each new live stream after its first event", async (t) => {
     const { url, setDraining } = await worldFor(t);
     const earlier = await openPage(`${url}/live?name=FishCo`);
     const event = await earlier.next();

@@ -1,4 +1,6 @@
-/** Leaders that fail, pause, refuse or are missing; and the front-end's own start and stop. */
+/**
+ * Tests a front-end whose leader fails, pauses, refuses orders or is missing, and the front-end's own start and stop.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:net";
@@ -17,7 +19,7 @@ import {
   type World,
 } from "./testing/fake-world.test-support.ts";
 
-describe("a failover", () => {
+describe("during a failover", () => {
   let world: World;
   before(async () => {
     world = await startWorld({ replicas: 3 });
@@ -29,7 +31,7 @@ describe("a failover", () => {
     return world.replicas[id - 1] ?? assert.fail(`no replica ${id}`);
   }
 
-  test("delays the answer to a client, and the order is executed once", async () => {
+  test("an order that the old leader applied but did not answer is resent, answered, and executed only once", async () => {
     replica(3).mute = true;
     const before = world.market.orders.length;
     const placing = post(`${world.url}/orders`, { name: "FishCo", quantity: 1 });
@@ -46,7 +48,7 @@ describe("a failover", () => {
     assert.equal((await call(`${world.url}/leader`)).body.data.leader, "order-2");
   });
 
-  test("from a paused leader resends orders to the one with the higher term", async () => {
+  test("requests that wait at a paused leader are resent to the new leader with the higher term", async () => {
     replica(2).silent = true;
     const taken = replica(2).submissions;
     const placing = post(`${world.url}/orders`, { name: "FishCo", quantity: 1 });
@@ -62,7 +64,7 @@ describe("a failover", () => {
     replica(2).lead(3, 1, false);
   });
 
-  test("from a leader that refuses orders delays those orders instead of failing them", async () => {
+  test("an order that the leader refuses with not-leader is retried instead of failed", async () => {
     const taken = replica(1).submissions;
     replica(1).refusal = "not-leader";
     const placing = post(`${world.url}/orders`, { name: "FishCo", quantity: 1 });
@@ -71,7 +73,7 @@ describe("a failover", () => {
     assert.equal((await placing).status, 200);
   });
 
-  test("without a new leader still allows any replica to show existing orders, and stale reads", async () => {
+  test("existing orders and stale reads are still served while there is no leader", async () => {
     replica(1).lead(3, undefined, false);
     await until("nobody leads", () =>
       world.events.some((event) => event.kind === "leader-seen" && event.leader === null && event.term === 3),
@@ -82,7 +84,7 @@ describe("a failover", () => {
     assert.equal((await call(`${world.url}/readyz`)).status, 503);
   });
 
-  test("skips replicas that have no market, and asks others for the last known value", async () => {
+  test("stale reads skip replicas that have no market yet, and fail with 503 if no replica has one", async () => {
     for (const id of [1, 2]) replica(id).empty = true;
     for (const path of ["/stocks/FishCo", "/stocks", "/orders"])
       for (let i = 0; i < 3; i++)
@@ -96,7 +98,7 @@ describe("a failover", () => {
     for (const id of [1, 2, 3]) replica(id).empty = false;
   });
 
-  test("that elects no leader makes reads and new orders fail as unavailable, with Retry-After", async () => {
+  test("reads and new orders fail with 503 and Retry-After if no leader is elected in time", async () => {
     const reading = call(`${world.url}/stocks/FishCo`);
     const refused = await (async () => {
       const limitMs = performance.now() + orderTimes.leaderlessMs + 2_000;
@@ -147,7 +149,7 @@ describe("a failover", () => {
   });
 });
 
-test("a port that is in use is reported, and nothing keeps running", async () => {
+test("a front-end fails to start with a clear error if its port is in use", async () => {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const address = server.address();
@@ -178,7 +180,7 @@ test("a port that is in use is reported, and nothing keeps running", async () =>
   await once(server, "close");
 });
 
-test("a stopping front-end lets orders in flight settle and acknowledges them", async () => {
+test("a stopping front-end first answers its orders in flight, and acknowledges their replies to the market", async () => {
   const world = await startWorld();
   const [replica] = world.replicas;
   assert.ok(replica !== undefined);

@@ -1,7 +1,6 @@
 /**
- * A front-end: the HTTP API on one side, connections to the order replicas on the other. It stores nothing
- * that must survive a restart: accepted orders are in the replicated log, and a repeated request is found
- * there by its id.
+ * The front-end process: serves the HTTP API, and connects to the order replicas. It stores nothing that must survive a
+ * restart: accepted orders are in the replicated log, and the replicas recognise a repeated request by its id.
  */
 
 import type { Dialect } from "../../api/dialects/dialect.ts";
@@ -39,7 +38,7 @@ interface ServedMarket extends Pick<MarketDefinition, "resource" | "currency" | 
 }
 
 interface StartedFeature extends Pick<FeatureApi, "routes"> {
-  /** The result of the feature's `start`, which its routes receive. */
+  /** The state that the feature's `start` function returned. It is passed to the feature's routes. */
   readonly part: BackgroundHooks | undefined;
 }
 
@@ -53,15 +52,17 @@ interface Frontend extends MarketServices {
   features: readonly StartedFeature[];
   isStopping: boolean;
   isDraining: boolean;
-  /** Since when connections have been queued at the supervisor's public port, if any are. */
+  /**
+   * The time since which connections have been waiting at the supervisor's public port. Undefined if none are waiting.
+   */
   portBacklogSinceMs: number | undefined;
 }
 
 /**
- * Resolves when the server listens on `config.listen` and a session with the market is open. It waits for the
- * session without a time limit, because only a leader can open one. Until then the front-end serves requests
- * that need no session, answers orders and `/readyz` with 503, and the process that started it reports that
- * it is still waiting. Rejects with `OperatingFailure` if the port is taken.
+ * Starts a front-end. Resolves when it listens on `config.listen` and has opened a session with the market. There is no
+ * timeout for the session, because only a leader can open one. Until then the front-end serves the requests that need
+ * no session, and answers orders and `/readyz` with 503; its parent process reports that it is still waiting. Rejects
+ * with `OperatingFailure` if the port is in use.
  */
 export async function startFrontend(config: FrontendConfig, host: ProcessHost): Promise<RunningProcess> {
   const market = readMarket(config.market);
@@ -159,7 +160,10 @@ function createRouteContext(frontend: Frontend): RouteContext {
   };
 }
 
-/** Returns what the operational routes need. The OpenAPI document and the manual are loaded on first use. */
+/**
+ * Returns the dependencies of the operational routes, such as `/readyz`. The OpenAPI document and the manual are loaded
+ * on first use.
+ */
 function createOperations(frontend: Frontend, dialect: Dialect | undefined): Operations {
   const { resource } = frontend.market;
   let description: Promise<string> | undefined;
@@ -233,12 +237,15 @@ function statusOf(
   };
 }
 
-/** Waits a limited time for the pending requests and the session's last acknowledgement, and then closes everything. */
+/**
+ * Stops a front-end. Waits a limited time for pending requests, and for the session to acknowledge its last replies to
+ * the market. Then closes all connections.
+ */
 async function stopFrontend(frontend: Frontend, http: HttpListener): Promise<void> {
   const { replicas, sessionKeeper, batchWindow, items, features, pages } = frontend;
   if (frontend.isStopping) return;
   frontend.isStopping = true;
-  // First give up the lease, so that orders no longer wait for this process.
+  // Give up the cache lease first, so that the leader no longer delays writes until this process acknowledges them.
   items.leased.stop();
   for (const { part } of features) part?.stop?.();
   batchWindow.hurry();

@@ -40,7 +40,7 @@ export interface MarketServices {
   readonly tracer: RequestTracer;
   readonly readServices: ReadServices;
   readonly changeContext: ChangeContext;
-  /** Resolves at the first tick at which the condition is met. */
+  /** Resolves at the first timer tick at which `isMet` returns true. */
   readonly waitUntil: (isMet: () => boolean) => Promise<void>;
 }
 
@@ -97,7 +97,7 @@ export function startMarketServices(options: MarketServicesOptions): MarketServi
     },
     restMs: (nowMs) => {
       const isStartingOrStopping = sessionKeeper.session === undefined || isStopping();
-      // Batches and lists that are throttled in favour of recent changes need a tick to resume.
+      // Batches and list queries may be throttled to give way to recent single writes. They need timer ticks to resume.
       const isPacing = changeMonitor.isContended(nowMs) || !batchWindow.idle;
       return isStartingOrStopping || isPacing ? 0 : leased.restMs(nowMs);
     },
@@ -131,7 +131,7 @@ function startItemReads(
     tracer,
     resource,
     sessionEnded: (session) => {
-      // A lease that this process gives up does not count as lapsed.
+      // Count the lease as lapsed only if it was lost, not if this process gave it up because it is stopping or idle.
       if (isStopping() || !leased.isInUse) return;
       metrics.cache.lapses++;
       host.emit({ kind: "lease-lapsed", session });

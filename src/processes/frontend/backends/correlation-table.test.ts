@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { CorrelationTable } from "./correlation-table.ts";
 
-test("a correlation table behaves like a map that lists the oldest first, however long some ids stay", () => {
+test("a correlation table behaves like an insertion-ordered Map, even when some old ids are never deleted", () => {
   const steps = fc.array(
     fc.oneof(
       fc.record({ add: fc.integer({ min: 1, max: 3_000 }) }),
@@ -39,7 +39,7 @@ test("a correlation table behaves like a map that lists the oldest first, howeve
   );
 });
 
-test("values may be deleted during the iteration", () => {
+test("values may be deleted from a correlation table while iterating over it", () => {
   const table = new CorrelationTable<number>();
   for (let i = 0; i < 10; i++) table.add(table.next, table.next);
   for (const value of table.values()) if (value !== 5) table.delete(value);

@@ -16,7 +16,7 @@ export class CorrelationTable<T> {
   /** The correlation id that each slot holds. */
   #correlationIds: number[] = new Array<number>(slotsMin).fill(-1);
   readonly #overflow = new Map<number, T>();
-  /** All correlation ids below this value are free. */
+  /** All correlation ids below this value have been deleted. Iteration starts here. */
   #head = 1;
   #next = 1;
   #size = 0;
@@ -25,12 +25,12 @@ export class CorrelationTable<T> {
     return this.#size;
   }
 
-  /** The correlation id that the next `add` gives. */
+  /** The correlation id that the next call of `add` must use. */
   get next(): number {
     return this.#next;
   }
 
-  /** `correlationId` must be `next`. */
+  /** Stores a value under a new correlation id, which must equal `this.next`. */
   add(correlationId: number, value: T): void {
     assert(correlationId === this.#next, "correlation ids must be added in order");
     this.#next++;

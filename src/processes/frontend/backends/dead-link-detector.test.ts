@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DeadLinkDetector } from "./dead-link-detector.ts";
 
-/** Sets up a remote, a local and a disconnected peer, and records the watch's actions as time advances. */
+/**
+ * Creates a detector that watches a remote, a local and a disconnected peer. `pass` advances the time and returns the
+ * detector's actions.
+ */
 function createDetector() {
   const address = { id: 1, name: "order-1", host: "10.0.0.2", port: 20_000 };
   const peers = [

@@ -1,7 +1,7 @@
 /**
- * Keeps one connection to each of a set of services. Each established connection is a *link* with a number
- * that is never reused in this process. So an answer on a closed connection is never taken for one on its
- * successor.
+ * Keeps one connection to each of a set of services. Each established connection is called a *link*, and has a number
+ * that this process never reuses. So an answer from a closed connection is never mistaken for an answer from the
+ * connection that replaced it.
  */
 import type { ByteReader } from "../../../lib/bytes.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
@@ -95,12 +95,12 @@ export class Links<P extends Peer> {
     return this.#byLink.get(link)?.peer;
   }
 
-  /** Returns false, and sends nothing, if the link is closed or cannot take more now. */
+  /** Sends a frame on the link. Returns false, and sends nothing, if the link is closed or its send buffer is full. */
   send<T>(link: number, frame: Outgoing<T>, value: T): boolean {
     return this.#byLink.get(link)?.dialer.send(frame, value) ?? false;
   }
 
-  /** Closes the link, and connects anew. */
+  /** Closes the link and reconnects to the same service. */
   reset(link: number): void {
     this.#byLink.get(link)?.dialer.reset();
   }

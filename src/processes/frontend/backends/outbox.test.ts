@@ -13,7 +13,7 @@ const reply = new Uint8Array([9]);
 /** An outbox with a clock that the test sets, and a record of what was sent. */
 class World {
   readonly outbox = new Outbox<string>(0);
-  /** For each frame, its link and its requests: `1: a b`. */
+  /** One string per frame sent, with the link number and the requests, such as `1: a b`. */
   readonly sent: string[] = [];
 
   submit(request: string, command = new Uint8Array([1])): number {
@@ -27,7 +27,10 @@ class World {
     });
   }
 
-  /** Makes this link the leader, in a term equal to its number, and flushes all queued submissions to it. */
+  /**
+   * Makes the replica on link `leader` the leader, using the link number as its term, and flushes all queued orders to
+   * it.
+   */
   lead(leader: number, nowMs = 0, takes = true): void {
     this.outbox.leaderChanged(nowMs, { link: leader, term: leader });
     this.flush(nowMs, takes);
@@ -49,7 +52,7 @@ const outcomesOf = (settlements: readonly Settlement<string>[]): readonly string
   });
 
 describe("the outbox", () => {
-  test("queues orders without a leader, sends each turn's orders in one frame, and resends them to a new leader", () => {
+  test("queues orders while there is no leader, sends them in one frame, and resends them to a new leader", () => {
     const world = new World();
     const correlationId = world.submit("a");
     world.submit("b");
@@ -61,13 +64,13 @@ describe("the outbox", () => {
     assert.deepEqual(world.sent, ["1: a b", "2: a b"]);
     const { outbox } = world;
     assert.equal(outbox.resends, 2);
-    // The reply of a deposed leader counts, and only one reply does.
+    // The outbox accepts the first reply, even from the deposed leader, and ignores the second.
     assert.equal(outbox.result(2, 1, { kind: "reply", correlationId, reply })?.pending.request, "a");
     assert.equal(outbox.result(3, 2, { kind: "reply", correlationId, reply }), undefined);
     assert.deepEqual([outbox.size, outbox.bytes], [1, 1]);
   });
 
-  test("reports a lasting refusal before the deadline, unless an earlier attempt may have been executed", () => {
+  test("fails a repeatedly refused order before its deadline, unless an earlier attempt may have been executed", () => {
     const world = new World();
     const refused = world.submit("refused");
     world.lead(1);
@@ -121,7 +124,7 @@ describe("the outbox", () => {
       "outcome-unknown",
     ],
   ];
-  test("reports at its deadline whether an order may have been executed", () => {
+  test("fails an order at its deadline with outcome-unknown if it may have been executed, and otherwise with unavailable", () => {
     for (const [what, happens, fate] of endings) {
       const world = new World();
       world.submit("a");
@@ -131,7 +134,7 @@ describe("the outbox", () => {
     }
   });
 
-  test("retries after a refusal, but not at once", () => {
+  test("resends a refused order only after the retry delay", () => {
     const world = new World();
     world.submit("a");
     world.lead(1);
@@ -142,7 +145,7 @@ describe("the outbox", () => {
     assert.equal(world.sent.length, 2);
   });
 
-  test("refuses new orders at its limits, and when there has been no leader for a while", () => {
+  test("refuses new orders when it holds too many orders or bytes, or has had no leader for too long", () => {
     const { outbox } = new World();
     assert.equal(outbox.admission(leaderlessMs - 1, 1), "open");
     assert.equal(outbox.admission(leaderlessMs, 1), "leaderless");
@@ -161,7 +164,7 @@ describe("the outbox", () => {
   });
 });
 
-/** Random events for an outbox. Each advances the clock by `ms`. */
+/** Generates a random event for an outbox. Only `wait` events advance the clock. */
 const randomEvent = fc.oneof(
   weighted(4, step("submit")),
   weighted(3, step("flush", { takes: fc.boolean() })),
@@ -178,7 +181,7 @@ const randomEvent = fc.oneof(
   weighted(3, step("wait", { ms: fc.integer({ min: 1, max: 4_000 }) })),
 );
 
-test("for any event sequence, every order keeps its id, settles once by its deadline, and never wrongly fails as definite", () => {
+test("under random events, the outbox settles every order once by its deadline, and reports a definite failure only if no attempt can have succeeded", () => {
   fc.assert(
     fc.property(fc.array(randomEvent, { maxLength: 80 }), (course) => {
       let nowMs = 1;
@@ -188,7 +191,10 @@ test("for any event sequence, every order keeps its id, settles once by its dead
       let term = 0;
       /** Attempts that were sent and not answered. */
       let attempts: { readonly correlationId: number; readonly link: number }[] = [];
-      /** The number of attempts without a known result. An attempt on a closed link never gets one. */
+      /**
+       * For each correlation id, the number of attempts that may have been executed. An attempt on a closed link stays
+       * counted forever.
+       */
       const unresolved = new Map<number, number>();
       const orders = new Map<number, { readonly command: Uint8Array; readonly deadlineMs: number }>();
       const settled = new Set<number>();

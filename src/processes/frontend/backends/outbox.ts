@@ -1,13 +1,14 @@
 /**
- * Orders in flight. The outbox decides when a submission is sent, to which replica, whether it is resent, and
- * how it ends. It has no socket, timer or clock, so that a test can try any course of events.
+ * The commands that a front-end has submitted and that have no outcome yet. The outbox decides when a submission is
+ * sent, to which replica, whether it is resent, and what its outcome is. It has no socket, timer or clock, so that a
+ * test can try any sequence of events.
  *
- * A *link* is one established connection to one replica, numbered by the caller and never reused. A
- * submission is *definite* while it was never sent, or every link that it was sent to refused it before
- * appending. After the first attempt whose result is unknown it stays *indefinite*: it is resent with the
- * same request id, and if its deadline comes first, the outcome is unknown.
+ * A *link* is one established connection to one replica. The caller numbers the links, and never reuses a number. A
+ * submission has certainly had no effect if it was never sent, or if every replica that received it refused it before
+ * appending it to the log. After one attempt with an unknown result, the submission may have been executed. It is then
+ * resent with the same request id, and if no reply arrives by its deadline, it fails with `outcome-unknown`.
  *
- * Invariant: every submission settles exactly once, by a reply or, at its deadline, by a failure.
+ * Invariant: every submission settles exactly once, with a reply or, by its deadline, with a failure.
  */
 
 import { outboxLimits } from "../../../api/http/request/limits.ts";
@@ -26,13 +27,13 @@ export interface PendingSubmission<T> {
   readonly deadlineMs: number;
   /** Whether the submission has been sent at least once. */
   sent: boolean;
-  /** The link whose answer is awaited. */
+  /** The link on which the current attempt was sent. Undefined while no attempt is waiting for an answer. */
   link: number | undefined;
   /** An attempt ended without a known result, so the command may have been executed. */
   maybeExecuted: boolean;
   queued: boolean;
   settled: boolean;
-  /** When a refused submission is sent again. */
+  /** The time at which to resend this submission after a refusal. */
   retryAtMs: number;
 }
 
@@ -42,8 +43,8 @@ export interface Settlement<T> {
 }
 
 /**
- * Sends submissions on a link in one frame. Returns false, and sends nothing, if the link cannot take more
- * now.
+ * Sends submissions on a link in one frame. Returns false, and sends nothing, if the link is closed or its send buffer
+ * is full.
  */
 export type SendSubmissions<T> = (link: number, submissions: readonly PendingSubmission<T>[]) => boolean;
 
@@ -69,7 +70,7 @@ export class Outbox<T> {
     return this.#bytes;
   }
 
-  /** How many times submissions were sent again. */
+  /** The total number of times that this outbox has resent a submission. */
   get resends(): number {
     return this.#resends;
   }
@@ -127,7 +128,9 @@ export class Outbox<T> {
     }
   }
 
-  /** A link was closed. What was sent on it and not answered may have been executed. */
+  /**
+   * Handles a closed link. Submissions that were sent on it and are still unanswered are marked as possibly executed.
+   */
   linkLost(nowMs: number, link: number): void {
     for (const pending of this.#pending.values()) {
       if (pending.link !== link) continue;
@@ -137,7 +140,7 @@ export class Outbox<T> {
     if (this.#leader?.link === link) this.leaderChanged(nowMs, undefined);
   }
 
-  /** Sends everything that is queued to the leader. */
+  /** Sends all queued submissions to the leader. */
   flush(nowMs: number, send: SendSubmissions<T>): void {
     const leader = this.#leader;
     const outgoing = this.#outgoing;
@@ -172,8 +175,8 @@ export class Outbox<T> {
   result(nowMs: number, link: number, result: SubmissionOutcome): Settlement<T> | undefined {
     const pending = this.#pending.get(result.correlationId);
     if (pending === undefined) return undefined;
-    // A reply is a committed result, whichever link delivers it. A failure counts only for the attempt that
-    // it is about.
+    // A reply is a committed result, so accept it from any link. Accept a failure only from the link of the
+    // submission's current attempt.
     if (result.kind === "reply") {
       this.#remove(pending);
       return { pending, outcome: result };
@@ -184,7 +187,8 @@ export class Outbox<T> {
     const refused = result.code === "unavailable";
     const waitedMs = nowMs - (pending.deadlineMs - orderTimes.deadlineMs);
     if (refused && !pending.maybeExecuted && waitedMs >= orderTimes.leaderlessMs) {
-      // Fail at once: a leader that has been refusing for this long (its disk is full) is unlikely to accept a retry.
+      // Fail now instead of at the deadline: a leader that has been refusing for this long, for example because its
+      // disk is full, is unlikely to accept a retry.
       this.#remove(pending);
       return { pending, outcome: { kind: "failed", code: "unavailable" } };
     }
@@ -211,8 +215,8 @@ export class Outbox<T> {
     let due = 0;
     for (; due < this.#retries.length; due++) {
       const pending = this.#retries[due] as PendingSubmission<T>;
-      // Retries keep the order of the refusals: one that is due may wait for those before it, at most a fifth
-      // of a second.
+      // Retries are sent in the order in which they were refused. So a retry that is due may wait behind an earlier one
+      // that is not, for at most 200 ms.
       if (pending.retryAtMs > nowMs) break;
       if (this.#leader !== undefined && !pending.settled && pending.link === undefined) this.#queue(pending);
     }

@@ -13,8 +13,8 @@ const { slowAfterMs, retryMs } = queryLimits;
 const deadlineMs = 3_000;
 
 /**
- * How a process behaves: it works, is busy and refuses lists, answers lists late, is stopped, or has no
- * market.
+ * How a simulated process treats reads: `well` answers all, `refusing` refuses list queries, `slow` leaves list queries
+ * unanswered, `stopped` answers nothing, and `empty` has no market yet and refuses everything.
  */
 type Behaviour = "well" | "refusing" | "slow" | "stopped" | "empty";
 
@@ -50,12 +50,12 @@ class World {
     this.#reads.ask(query, { kind: "stale" }, "list", this.nowMs + deadlineMs, answered);
   }
 
-  /** The link answers a request that has ended long ago. */
+  /** Delivers an answer on this link for a request that finished long ago. */
   answerLate(link: number): void {
     this.#reads.answer(this.nowMs, link, { kind: "failed", correlationId: 0, code: "unavailable" });
   }
 
-  /** A look-up that no replica answers. */
+  /** Starts a look-up of one order, and ignores its result. Slow replicas never answer it. */
   lookUpInVain(): void {
     this.#reads.ask(
       { kind: "order", number: 1 },
@@ -116,7 +116,7 @@ describe("a list query", () => {
     assert.deepEqual(world.ended, ["rows", "rows", "rows", "rows"]);
   });
 
-  test("waits at a busy process for as long as it takes, and is sent to no other", () => {
+  test("stays with a slow process until its deadline, and is not sent to a second process", () => {
     for (const query of [orders, items]) {
       const world = new World();
       world.behave("slow", 1, 2, 11, 12);
@@ -152,7 +152,7 @@ describe("a list query", () => {
     }
   });
 
-  test("moves on from stopped processes, and later lists avoid them", () => {
+  test("moves on from stopped processes, and later list queries avoid those processes until they answer again", () => {
     const world = new World();
     world.behave("stopped", 11, 12, 1);
     world.ask(items);
@@ -168,7 +168,7 @@ describe("a list query", () => {
     assert.equal(world.asked.at(-1), 12);
   });
 
-  test("moves on from a process that stops while the list waits", () => {
+  test("is resent to another process if its process stops while the query is waiting", () => {
     const world = new World();
     world.behave("slow", 1, 2);
     world.ask(orders);
@@ -180,7 +180,7 @@ describe("a list query", () => {
     assert.deepEqual([world.asked, world.ended], [[first, 3 - first], ["rows"]]);
   });
 
-  test("is answered by the leader if there is nobody else, or by a process that connects later", () => {
+  test("goes to the leader if no other process is connected, and waits for a connection if none is", () => {
     const world = new World([]);
     world.links([3], 3);
     for (const query of [orders, items]) world.ask(query);
@@ -195,7 +195,7 @@ describe("a list query", () => {
     assert.deepEqual([world.asked.at(-1), world.ended.length], [5, 3]);
   });
 
-  test("is sent again when a connection ends, and while no process has a market yet", () => {
+  test("is resent when its connection closes, and retried while no process has a market yet", () => {
     const world = new World();
     world.behave("slow", 1, 2);
     world.ask(orders);

@@ -28,7 +28,7 @@ function rows(correlationId: number): ReadReply {
   return { kind: "rows", correlationId, position: position(1), more: false, rows: new Uint8Array() };
 }
 
-/** A dispatcher with a clock that the test sets, and a record of what was sent and found. */
+/** A read dispatcher with a clock that the test sets. Records the reads that were sent and their results. */
 class World {
   readonly dispatcher = new ReadDispatcher();
   sent: { readonly link: number; readonly correlationId: number }[] = [];
@@ -40,7 +40,7 @@ class World {
     this.dispatcher.catalogsChanged(catalogs);
   }
 
-  /** The links to which reads were sent since the last time. */
+  /** Returns the links on which reads were sent since the previous call. */
   links(): readonly number[] {
     const links = this.sent.map(({ link }) => link);
     this.sent = [];
@@ -78,7 +78,7 @@ class World {
 }
 
 describe("a read", () => {
-  test("is sent to several of three silent replicas, and fails at its deadline", () => {
+  test("is tried at two or three replicas if all stay silent, and fails at its deadline", () => {
     const silences: readonly (readonly [Query, Freshness, times: number])[] = [
       [item, stale, 3],
       [order, stale, 3],
@@ -97,7 +97,7 @@ describe("a read", () => {
     }
   });
 
-  test("goes to the leader if a replica does not reach its position, and slow replicas become a last resort", () => {
+  test("with a minimum position goes to the leader if a follower lags, and later reads avoid that follower", () => {
     for (const query of [order, orders]) {
       const world = new World([1, 2, 3], 2);
       for (let i = 0; i < 3; i++) world.ask(query, atLeast, "replica", 0);
@@ -141,7 +141,7 @@ describe("a read", () => {
     assert.deepEqual(world.found, ["rows"]);
   });
 
-  test("avoids a replica that timed out on another read, until that replica answers", () => {
+  test("avoids a replica that was too slow for an earlier read, until that replica answers again", () => {
     const world = new World([1, 2]);
     world.ask(order, stale, "replica", 0);
     world.pass(10, slowAfterMs);
@@ -173,7 +173,7 @@ describe("a read", () => {
     assert.deepEqual(world.links(), [2]);
   });
 
-  test("fails at its own deadline, even if earlier ones have later deadlines", () => {
+  test("fails at its own deadline, even if an older read has a later deadline", () => {
     const { dispatcher } = new World([1], 1);
     const failed: number[] = [];
     for (const untilMs of [3_000, 1_000])
@@ -184,7 +184,7 @@ describe("a read", () => {
 });
 
 describe("a read that catalogs may answer", () => {
-  /** Replicas 1 and 2, catalogs 11 and 12. */
+  /** Creates a dispatcher that is connected to replicas 1 and 2, and to catalogs 11 and 12. */
   const both = (): World => new World([1, 2], 1, [11, 12]);
 
   test("goes to the catalogs round robin, or to a replica if there is no catalog, and reports who answered", () => {
@@ -209,7 +209,7 @@ describe("a read that catalogs may answer", () => {
     assert.deepEqual(new Set(world.links()), new Set([11, 12]));
   });
 
-  test("is not sent to a refusing process again and again without a pause", () => {
+  test("is not retried in a tight loop when the only catalog keeps refusing it", () => {
     const world = new World([], undefined, [11]);
     world.ask(item, atLeast, "catalog", 0);
     for (let nowMs = 0; nowMs < retryMs; nowMs += 5) {
@@ -248,7 +248,7 @@ describe("a read that catalogs may answer", () => {
   });
 });
 
-test("reads are sent in frames of about a mebibyte at most, however many there are", () => {
+test("the read dispatcher splits a large backlog of reads into frames of at most 1 MiB", () => {
   const { dispatcher } = new World([1, 2], 1);
   const text = "💶".repeat(requestLimits.nameCodePoints);
   const filter = { item: text, customer: text, reference: text };
@@ -286,7 +286,7 @@ const randomEvent = fc.oneof(
   step("wait", { ms: fc.integer({ min: 1, max: 1_500 }) }),
 );
 
-test("for any event sequence, every read is answered once by its deadline, and only a leader answers leader reads", () => {
+test("under random events, every read is answered once by its deadline, and reads that need the leader go only to the leader", () => {
   fc.assert(
     fc.property(fc.array(randomEvent, { maxLength: 80 }), (course) => {
       const dispatcher = new ReadDispatcher();
@@ -295,7 +295,7 @@ test("for any event sequence, every read is answered once by its deadline, and o
       let leader: number | undefined;
       let catalogs: readonly number[] = [];
       const attempts: { readonly correlationId: number; readonly link: number }[] = [];
-      /** The queries, ordered by correlation id, which counts from 1. */
+      /** The reads started so far. The read with correlation id `n` is at index `n - 1`. */
       const asked: { readonly deadlineMs: number; readonly recipient: Recipient; answers: number }[] = [];
       const pass = (ms: number): void => {
         nowMs += ms;

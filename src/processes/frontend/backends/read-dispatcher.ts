@@ -1,11 +1,13 @@
 /**
- * Reads in flight to replicas and catalogs. Each read has a *route*: the groups of processes that may answer it, in
- * order of preference. A read changes nothing, so it moves on along its route when a process refuses it, stays silent
- * or disconnects. It fails at its deadline. Like the outbox, this class has no socket, timer or clock.
+ * Tracks the reads that a front-end has sent to replicas and catalogs. Each read has a *route*: the groups of processes
+ * that may answer it, in order of preference. A read changes nothing, so it is safe to try the next process on the
+ * route when a process refuses the read, stays silent or disconnects. A read that is still unanswered at its deadline
+ * fails. Like the outbox, this class has no socket, timer or clock.
  *
- * A list query is too expensive to run twice, so it stays with a process that is only busy. A *probe* distinguishes a busy
- * process from a stopped one: it is a request for the process's position, which costs nothing to answer. One is sent just before
- * the list, and another whenever the list has waited for `slowAfterMs`. The list moves on when a probe fails.
+ * A list query is too expensive to run twice, so it stays with a process that is merely busy. A *probe* distinguishes a
+ * busy process from a stopped one: it asks for the process's position, which costs nothing to answer. One probe is sent
+ * just before the list query, and another whenever the query has waited for `slowAfterMs`. When a probe fails, the
+ * query goes to the next process.
  *
  * A tick visits only the reads that are due, however many reads wait for their deadline, for a retry, or for a leader.
  */
@@ -17,7 +19,7 @@ import type { ReadReply } from "../../../protocol/service.ts";
 import { CorrelationTable } from "./correlation-table.ts";
 import { noTimer, type TimerEntry, TimerWheel } from "./timer-wheel.ts";
 
-/** Processes that receive reads in round-robin order. */
+/** A group of processes, such as all catalogs, that take turns to receive reads (round robin). */
 interface LinkGroup {
   links: readonly number[];
   nextIndex: number;
@@ -27,43 +29,58 @@ interface PendingRead extends ReadRequest, TimerEntry<PendingRead> {
   readonly recipient: Recipient;
   readonly deadlineMs: number;
   readonly onAnswer: OnAnswer;
-  /** The link whose answer is awaited. Undefined while the read is queued, or waits for a link or a retry. */
+  /**
+   * The link on which the current attempt was sent. Undefined while the read is queued, or waits for a connection or a
+   * retry.
+   */
   link: number | undefined;
   /** The links that this read has already tried. When it has tried all of them, it starts over after `retryMs`. */
   tried: readonly number[];
   /** How many more times the read may switch links without waiting for `retryMs`. */
   switchesLeft: number;
-  /** The group of a process that refused this list although it answered the probe. No other group is asked then. */
+  /**
+   * Set when a responsive process refuses this list query, and so is overloaded. The query is then offered only to
+   * other processes in that same group.
+   */
   overloadedGroup: LinkGroup | undefined;
 }
 
-/** Sends read requests on a link in one frame. Returns false, and sends nothing, if the link cannot take more now. */
+/**
+ * Sends read requests on a link in one frame. Returns false, and sends nothing, if the link is closed or its send
+ * buffer is full.
+ */
 export type SendReadRequests = (link: number, requests: readonly ReadRequest[]) => boolean;
 
 function allowedSwitches(recipient: Recipient, freshness: Freshness): number {
   if (recipient === "list") return Number.POSITIVE_INFINITY;
   if (recipient === "catalog") return queryLimits.catalogSwitches;
   if (recipient !== "replica") return 0;
-  // A replica that waits for a position has done no work yet.
+  // A read with a minimum position may move once: a replica that is still waiting for that position has wasted no work.
   return freshness.kind === "stale" ? queryLimits.staleSwitches : 1;
 }
 
 const noLinks: readonly number[] = [];
 
-/** Values of `#avoidedUntil` without a time limit: for a link that left a read unanswered, and for one that failed a probe. */
+/**
+ * Special values in `#avoidedUntil` that never expire. `avoidedAsSilent` marks a link that left a read unanswered, and
+ * `avoidedAsStopped` a link that failed a probe.
+ */
 const avoidedAsSilent = Number.MAX_SAFE_INTEGER;
 const avoidedAsStopped = Number.POSITIVE_INFINITY;
 
 export class ReadDispatcher {
   readonly #pending = new CorrelationTable<PendingRead>();
-  /** All reads, each with the time of its next action: its deadline at the latest. */
+  /** Schedules each pending read for its next action: a retry, a check for slowness, or its deadline. */
   readonly #wheel = new TimerWheel<PendingRead>();
   #outgoing: PendingRead[] = [];
   readonly #replicas: LinkGroup = { links: noLinks, nextIndex: 0 };
   readonly #followers: LinkGroup = { links: noLinks, nextIndex: 0 };
   readonly #leader: LinkGroup = { links: noLinks, nextIndex: 0 };
   readonly #catalogs: LinkGroup = { links: noLinks, nextIndex: 0 };
-  /** Links that are used only as a last resort, each until the given time or until it answers a read. */
+  /**
+   * Maps each link that is currently used only as a last resort to the time when that ends. Any answer on the link ends
+   * it earlier.
+   */
   readonly #avoidedUntil = new Map<number, number>();
 
   get size(): number {
@@ -75,8 +92,8 @@ export class ReadDispatcher {
   }
 
   /**
-   * `onAnswer` is called exactly once: with rows, or with a failure by the deadline. It is called asynchronously,
-   * unless too many reads are in flight.
+   * Queues a read. `onAnswer` is called exactly once: with rows, or with a failure by the deadline. The call is
+   * asynchronous, except that the read fails at once if too many reads are in flight.
    */
   ask(
     query: Query,
@@ -114,7 +131,10 @@ export class ReadDispatcher {
     return read;
   }
 
-  /** The probe has the list's freshness, so a process that does not reach the list's position counts as stopped. */
+  /**
+   * Adds a probe that checks whether the process on `link` still responds while it works on a list query. The probe
+   * requires the same freshness as the query, so a process that does not reach the required position counts as stopped.
+   */
   #addProbe(nowMs: number, list: PendingRead, link: number): PendingRead {
     return this.#add(
       { kind: "position" },
@@ -157,11 +177,14 @@ export class ReadDispatcher {
       if (typeof recipient === "number" && !open.includes(recipient)) unreachableReads.push(read);
       else this.#sendAgain(read);
     }
-    // The callbacks may send new reads at once.
+    // Fail these reads only after the loop above, because their callbacks may start new reads at once.
     for (const read of unreachableReads) this.#fail(read);
   }
 
-  /** Sends one frame per link, or several if there are many reads. Reads without a link wait until there is one. */
+  /**
+   * Sends the queued reads: one frame per link, or several if there are many reads. A read for which no suitable
+   * process is connected keeps waiting.
+   */
   flush(nowMs: number, send: SendReadRequests): void {
     const outgoing = this.#outgoing;
     if (outgoing.length === 0) return;
@@ -179,8 +202,8 @@ export class ReadDispatcher {
       if (read.switchesLeft > 0) this.#schedule(read, nowMs + queryLimits.slowAfterMs);
       const frame = frames.get(link) ?? [];
       if (frame.length === 0) frames.set(link, frame);
-      // The probe is sent first, and so answered first. If the list is refused while its probe has not failed, the
-      // process is overloaded.
+      // Send a probe ahead of the list query, so that the probe is answered first. A process that passes the probe but
+      // refuses the query is overloaded.
       if (read.recipient === "list") frame.push(Object.assign(this.#addProbe(nowMs, read, link), { link }));
       if (frame.push(read) >= queryLimits.requestsPerFrame) {
         frames.delete(link);
@@ -202,8 +225,8 @@ export class ReadDispatcher {
     if (recipient === "leader") return [this.#leader];
     if (recipient === "catalog") return [this.#catalogs, this.#replicas];
     if (recipient === "replica") {
-      // A replica that has not reached the position may be partitioned, or still be copying the state. No
-      // replica is ahead of the leader.
+      // A replica that has not reached the read's minimum position may be partitioned, or still be copying the state.
+      // So the second attempt prefers the leader, which is never behind another replica.
       const hasSwitched = freshness.kind === "at-least" && switchesLeft === 0;
       return hasSwitched ? [this.#leader, this.#replicas] : [this.#replicas];
     }
@@ -213,8 +236,8 @@ export class ReadDispatcher {
   }
 
   /**
-   * Returns the first link on the route that the read has not tried. If all are avoided, picks the link whose avoidance
-   * ends first.
+   * Returns the first link on the read's route that the read has not tried and that is not marked as avoided. If all
+   * untried links are avoided, returns the one whose mark expires first.
    */
   #chooseLink(nowMs: number, read: PendingRead): number | undefined {
     const { recipient, tried, overloadedGroup } = read;
@@ -226,7 +249,8 @@ export class ReadDispatcher {
         const link = links[at % links.length] as number;
         if (tried.includes(link)) continue;
         const untilMs = this.#avoidedUntil.get(link) ?? nowMs;
-        // Lists avoid only stopped processes. Otherwise busy followers would pass their lists on to the leader.
+        // List queries avoid only stopped processes, not slow ones. Otherwise the queries of busy followers would all
+        // end up at the leader.
         if (recipient === "list" ? untilMs !== avoidedAsStopped : untilMs <= nowMs) {
           group.nextIndex = (at + 1) % links.length;
           return link;
@@ -265,7 +289,10 @@ export class ReadDispatcher {
     }
   }
 
-  /** A process that is stopped, or does not reach a position, must not delay a read that another can answer. */
+  /**
+   * Handles a read that has gone unanswered for `slowAfterMs`. A list query stays, and its process is probed again. Any
+   * other read moves to another process if there is one, so that a stopped or lagging process does not delay it.
+   */
   #handleSlowRead(nowMs: number, read: PendingRead, link: number): void {
     if (read.recipient === "list") {
       this.#outgoing.push(this.#addProbe(nowMs, read, link));

@@ -1,8 +1,8 @@
 /**
- * The front-end's connections to the order replicas, one to each. This class knows which replica leads, and
- * passes frames between the connections, the outbox and the dispatcher of reads. Everything that requests
- * send in one turn of the event loop leaves as one frame per replica. Catalogs answer reads too, and are
- * asked by the same dispatcher. Frames about the lease are passed on to its holder.
+ * The front-end's connections to the order replicas, one to each, and to the catalogs. This class knows which replica
+ * leads, and passes frames between the connections, the outbox (writes) and the read dispatcher (reads). Everything
+ * that requests send in one turn of the event loop leaves as one frame per replica. Frames about the cache lease are
+ * passed on to the `LeaseHolder`.
  */
 
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
@@ -65,7 +65,7 @@ export interface KnownLeader {
   readonly term: number;
 }
 
-/** Returns the replica with the highest term among those that say that they lead. */
+/** Returns the replica with the highest term among those that report being the leader. */
 function chooseLeader(replicas: readonly Replica[]): KnownLeader | undefined {
   let leader: KnownLeader | undefined;
   for (const { link, address, notice } of replicas) {
@@ -75,13 +75,19 @@ function chooseLeader(replicas: readonly Replica[]): KnownLeader | undefined {
   return leader;
 }
 
-/** Holds a lease of the leader, and gets all frames about it. Times are fresh readings of the clock. */
+/**
+ * The part of a front-end that holds the cache lease granted by the leader, and receives all frames about that lease.
+ * Each `nowMs` is a fresh reading of the clock.
+ */
 export interface LeaseHolder {
   leaderChanged(leader: KnownLeader | undefined): void;
   granted(nowMs: number, link: number, grant: LeaseGrant): void;
   recalled(nowMs: number, link: number, session: number): void;
   invalidated(nowMs: number, link: number, invalidation: Invalidation): void;
-  /** Submissions that name these items are about to be sent on this link. Returns whether they were claimed. */
+  /**
+   * Called before writes to these items are sent on this link. Tries to claim the items, that is, to acknowledge their
+   * cache invalidations in advance. Returns whether a claim was sent.
+   */
   claim(nowMs: number, link: number, items: readonly ItemReference[]): boolean;
   covered(nowMs: number, link: number, invalidation: Invalidation): void;
   claimsEnded(nowMs: number, link: number, end: ClaimsEnd): void;
@@ -99,7 +105,10 @@ export interface ReplicasHost {
   beforeFlush(): void;
   /** Called on every tick of the shared timer, after deadlines were checked. */
   afterTick(nowMs: number): void;
-  /** How long the next tick may be delayed, unless something is sent in the meantime. */
+  /**
+   * The number of milliseconds by which the next timer tick may be delayed. Sending anything in the meantime ends the
+   * delay.
+   */
   restMs(nowMs: number): number;
 }
 
@@ -114,19 +123,25 @@ export class Replicas implements ReplicaClient {
   readonly #timer: RestingTimer;
   #lastLink = 0;
   #leader: KnownLeader | undefined;
-  /** When a leader was last known. */
+  /** The last time at which this front-end knew of a leader. */
   #lastLeaderMs: number;
   #flushScheduled = false;
   /**
-   * The position that `#reportAwaited` last reported. The report expires, because a client may have sent a position
-   * that does not exist.
+   * The position that `#reportAwaited` last reported to the leader, and when. The record expires, because a client may
+   * have asked for a position that does not exist, which would suppress all further reports.
    */
   #awaited = { position: 0, reportedMs: 0 };
-  /** When a request last had something to send. */
+  /**
+   * The last time at which a request queued something for a replica or catalog. Used to detect that the front-end is
+   * idle.
+   */
   #lastUsedMs: number;
-  /** When the leader last sent a frame, or the replicas were last woken. */
+  /** The last time at which the leader sent a frame, or this front-end sent wake-up frames to the replicas. */
   #lastAwakeMs = 0;
-  /** The items that were named by submissions since the last flush. */
+  /**
+   * The items that commands submitted since the last flush will change. The next flush claims them, that is,
+   * acknowledges their cache invalidations in advance.
+   */
   #toClaim: ItemReference[] = [];
   #resendsReported = 0;
   #rules: RulesNotice | undefined;
@@ -271,8 +286,9 @@ export class Replicas implements ReplicaClient {
   }
 
   /**
-   * Submits a command. The caller must have checked `admission`. `settled` is called exactly once, by the deadline at the latest.
-   * `toClaim`: the items that the command changes, if it names them all. They are claimed with its first attempt only.
+   * Submits a command. The caller must have checked `admission`. `settled` is called exactly once, by the deadline at
+   * the latest. Pass `toClaim` only if it lists every item that the command changes. The front-end then acknowledges
+   * the cache invalidations of those items in advance (a claim), for the first attempt only.
    */
   submit(
     nowMs: number,
@@ -319,7 +335,10 @@ export class Replicas implements ReplicaClient {
     this.#links.update(orders, replicaAt);
   }
 
-  /** Requests a flush soon, before which `beforeFlush` is called. Several requests share one flush. */
+  /**
+   * Schedules a flush of the queued messages, which first calls the host's `beforeFlush`. Several calls share one
+   * flush.
+   */
   requestFlush(): void {
     this.#scheduleFlush();
   }
@@ -331,9 +350,9 @@ export class Replicas implements ReplicaClient {
   }
 
   /**
-   * A frame that cannot be decoded closes the connection, before any of it is used. The contents of a frame
-   * are not decoded here, except for pushed rows: the caller that asked decides what a damaged reply or row
-   * means for its client, and does not throw.
+   * Handles a frame from a replica. A frame that cannot be decoded closes the connection before any of it is used.
+   * Replies and rows inside a frame stay encoded here, except for the rows of change-feed frames. The code that made
+   * the request decodes them, and reports damage to its client instead of throwing.
    */
   #frameReceived(replica: Replica, kind: number, body: ByteReader): void {
     const nowMs = this.#host.now();
@@ -419,8 +438,8 @@ export class Replicas implements ReplicaClient {
 
   #leadershipChanged(nowMs: number): void {
     const before = this.#leader;
-    // A replica that has sent nothing yet may be stopped: its operating system accepts connections all the
-    // same.
+    // Ignore replicas that have not sent a leadership notice yet. Such a process may be stopped, since its operating
+    // system would still accept connections.
     const responsive = this.#links.peers.filter(({ link, notice }) => link !== 0 && notice !== undefined);
     const leader = chooseLeader(responsive);
     if (before !== undefined) this.#lastLeaderMs = nowMs;
@@ -439,12 +458,15 @@ export class Replicas implements ReplicaClient {
     this.#flush();
   }
 
-  /** Whether a deadline or a retry may be due soon. */
+  /** Whether the timer must keep ticking at its full rate, because no leader is known or requests are in flight. */
   get #isBusy(): boolean {
     return this.#leader === undefined || this.#outbox.size + this.#reads.size > 0;
   }
 
-  /** A front-end with links to other machines is never idle, because those links are monitored continuously (dead-link-detector.ts). */
+  /**
+   * Whether the front-end has been unused long enough to tick at its slowest rate. This is never true with links to
+   * other machines, because those are monitored continuously (dead-link-detector.ts).
+   */
   get #isIdle(): boolean {
     const isUnused = this.#host.now() - this.#lastUsedMs > 2 * clockTimes.idleMs;
     const isWorking = this.#hasWork && !this.isWorkIdle;
@@ -541,8 +563,8 @@ export class Replicas implements ReplicaClient {
     const replica = this.#links.peer(link);
     if (replica === undefined) return this.#catalogs.send(link, readRequests, requests);
     const protocol = replica.notice?.protocol ?? 1;
-    // An older replica may have connected since the read began. An unknown query would make it disconnect, so the read
-    // is left to time out.
+    // Leave out queries that this replica's protocol version does not support, because they would make it disconnect.
+    // Such reads time out. This happens if an older replica has connected since the read began.
     const supported =
       protocol < latestProtocol
         ? requests.filter((request) => isSupportedByProtocol(request, protocol))

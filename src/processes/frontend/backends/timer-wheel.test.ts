@@ -9,7 +9,7 @@ interface TestEntry extends TimerEntry<TestEntry> {
 
 const testEntry = (name: number): TestEntry => ({ name, ...noTimer });
 
-test("a wheel returns each entry once, at the first check at or after its time, however often it was set and moved", () => {
+test("a timer wheel returns each entry once, at the first poll at or after its due time, even if it was rescheduled", () => {
   const step = fc.oneof(
     fc.record({ set: fc.nat(20), inMs: fc.integer({ min: -50, max: 12_000 }) }),
     fc.record({ clear: fc.nat(20) }),
@@ -40,7 +40,7 @@ test("a wheel returns each entry once, at the first check at or after its time, 
   );
 });
 
-test("checking a wheel does not touch entries that are not due for a while", () => {
+test("polling a timer wheel does not visit entries that are due much later", () => {
   const wheel = new TimerWheel<TestEntry>();
   wheel.takeDue(1_000);
   let looked = 0;

@@ -6,12 +6,14 @@
 
 const slotMs = 10;
 /**
- * A power of two. An entry that is due later than one turn of the wheel is checked, and left in place, once a
- * turn.
+ * Must be a power of two. An entry that is due more than one revolution of the wheel from now is checked once per
+ * revolution, and stays in its slot until it is due.
  */
 const slotCount = 512;
 
-/** Fields that each entry carries and only the wheel writes. A new entry has `noTimer`. */
+/**
+ * The fields that every entry of a timer wheel must have. Only the wheel writes them. Initialise them from `noTimer`.
+ */
 export interface TimerEntry<T> {
   dueMs: number;
   /** The slot that holds the entry, or -1 if the entry is not in the wheel. */
@@ -25,12 +27,12 @@ export const noTimer = { dueMs: 0, dueSlot: -1, previousInSlot: undefined, nextI
 export class TimerWheel<T extends TimerEntry<T>> {
   readonly #slotHeads = new Array<T | undefined>(slotCount).fill(undefined);
   /**
-   * The latest slot, counted from time 0, that `takeDue` has checked. It may still hold entries that are due
-   * in it.
+   * The latest slot that `takeDue` has checked, counted from time 0. This slot may still hold entries that are due
+   * later within its interval.
    */
   #currentSlot = 0;
 
-  /** Sets the time of an entry, and replaces any earlier one. */
+  /** Schedules the entry for `dueMs`, replacing its previous due time if it had one. */
   set(entry: T, dueMs: number): void {
     this.clear(entry);
     const slot = Math.max(this.#currentSlot, Math.floor(dueMs / slotMs)) & (slotCount - 1);

@@ -5,14 +5,20 @@ import type { PendingSubmission } from "./outbox.ts";
 
 export class TracedSubmissions {
   readonly #traces = new Map<OnSettled, TracedRequest>();
-  /** The requests whose items belong to the next claim. */
+  /**
+   * The traced requests whose items will be in the next claim (advance acknowledgement of cache invalidations) sent to
+   * the leader.
+   */
   #claiming: TracedRequest[] = [];
 
   get size(): number {
     return this.#traces.size;
   }
 
-  /** Returns the callback to submit instead of `settled`. */
+  /**
+   * Registers a traced submission. Returns a wrapper of `settled`, which the caller must pass to the outbox in its
+   * place.
+   */
   add(trace: TracedRequest, settled: OnSettled, claims: boolean): OnSettled {
     if (claims) this.#claiming.push(trace);
     const traced: OnSettled = (result, nowMs) => {

@@ -1,4 +1,7 @@
-/** Reads under a lease while claims are open. The test plays the leader's part in claims. */
+/**
+ * Tests cached reads while the front-end has open claims: advance acknowledgements of the invalidations that its own
+ * writes will cause. The test acts as the leader.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { CacheableRead } from "../../../api/http/reads/item-read.ts";
@@ -12,7 +15,7 @@ const link = 1;
 const item = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
 const page: CacheableRead = { kind: "page", topic: undefined };
 
-/** A world in which the lease is held and these replies are cached. */
+/** Creates a simulated front-end that holds a lease and has cached the replies to these reads. */
 function worldWithWarmCache(...cached: readonly CacheableRead[]) {
   const world = new LeaseWorld(8);
   world.tick();
@@ -31,7 +34,10 @@ function worldWithWarmCache(...cached: readonly CacheableRead[]) {
       reads.covered(world.nowMs, link, { index: logIndex(1), position: position(7), scope });
     },
     end: (through: number) => reads.claimsEnded(world.nowMs, link, { session: 1, through }),
-    /** Records the position that an uncached read may use, or "unleased". */
+    /**
+     * Starts a read that bypasses the cache. The returned array receives the position that the read may use, or
+     * "unleased" if the lease is lost first.
+     */
     readPastCache: () => {
       const told: (number | string)[] = [];
       reads.whenCurrent(
@@ -44,7 +50,7 @@ function worldWithWarmCache(...cached: readonly CacheableRead[]) {
   };
 }
 
-test("a claim by id or name delays reads of that item and its page, but not of other items", () => {
+test("while a front-end has claimed an item for a write, cached reads of that item and its page wait, but other reads do not", () => {
   for (const reference of [item(2), { kind: "name", name: "ITEM2" } as const]) {
     const { world, claim, end } = worldWithWarmCache(item(1), item(2), page);
     claim(item(9));
@@ -61,7 +67,7 @@ test("a claim by id or name delays reads of that item and its page, but not of o
   }
 });
 
-test("a cache miss is fetched at once, and waits only if the item turns out to be claimed", () => {
+test("a cache miss is fetched at once, and its reply waits only if the fetched item is claimed for a pending write", () => {
   const { world, claim, end } = worldWithWarmCache();
   claim({ kind: "name", name: "Item2" });
   const [other, claimed] = [world.read(item(1)), world.read(item(2))];
@@ -73,7 +79,7 @@ test("a cache miss is fetched at once, and waits only if the item turns out to b
   assert.deepEqual([claimed?.answered, refilled?.answered], ["shown", "shown"]);
 });
 
-test("a cache miss rejects a fetched value that an entry covered by a claim has since invalidated", () => {
+test("a fetched item is not served if the front-end's own claimed write invalidated it during the fetch", () => {
   const { world, claim, cover, end } = worldWithWarmCache();
   claim(item(2));
   const read = world.read(item(2));
@@ -83,7 +89,7 @@ test("a cache miss rejects a fetched value that an entry covered by a claim has 
   assert.equal(read?.answered, "no");
 });
 
-test("a read waits only for the claims that were open when it began, and then sees the entries that they covered", () => {
+test("a read waits for the item claims that were open when it began, but not for later claims", () => {
   const { world, claim, cover, end, readPastCache } = worldWithWarmCache(item(1));
   claim(item(1));
   const [cached, uncached] = [world.read(item(1)), readPastCache()];
@@ -94,7 +100,7 @@ test("a read waits only for the claims that were open when it began, and then se
   assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["shown", [7], 0]);
 });
 
-test("only the session's leader can end its claims, and waiting readers continue without a lease when the session expires", () => {
+test("reads that wait for a claim ignore end notices from other links or sessions, and continue without the cache when the lease expires", () => {
   const { world, claim, readPastCache } = worldWithWarmCache(item(1));
   claim(item(1));
   const [cached, uncached] = [world.read(item(1)), readPastCache()];
@@ -106,7 +112,7 @@ test("only the session's leader can end its claims, and waiting readers continue
   assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["unleased", ["unleased"], 0]);
 });
 
-test("nothing is claimed for skus, for too many items, on another link, or if the claim cannot be sent", () => {
+test("a front-end claims no items if a write names a SKU or too many items, or if the claim cannot reach the lease's leader", () => {
   const { world, claim, readPastCache } = worldWithWarmCache();
   claim({ kind: "sku", sku: "A-1" });
   claim(...Array.from({ length: claimLimits.itemsPerClaim + 1 }, (_, i) => item(i + 1)));

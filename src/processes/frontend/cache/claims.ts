@@ -1,26 +1,31 @@
 /**
- * The open claims of a front-end's session (protocol/lease.ts), and the reads that wait for their end. While a claim is
- * open, the leader may have committed entries whose invalidations have not arrived.
+ * Tracks the open claims of a front-end's lease session, and the reads that wait for those claims to end. With a
+ * *claim*, a front-end acknowledges in advance the cache invalidations for items that it is about to write
+ * (protocol/lease.ts). So while a claim is open, the leader may have committed entries whose invalidations have not
+ * arrived.
  *
  * The waiting reads need no timer. The leader ends all claims that it has received before it renews the lease, so
- * within the length of one lease either a claim ends or its session does.
+ * within one lease duration either a claim ends or its session does.
  */
 import { type ClaimableItem, type ClaimKey, isClaimed } from "../../../market/items/claimed-items.ts";
 
 export interface ClaimWaiter {
-  /** Called when the awaited claim and all earlier ones have ended. */
+  /** Called when the claim that this read waits for has ended, along with all earlier claims. */
   resume(nowMs: number): void;
   /** Called if the lease session ends before the claim does. */
   leaseLost(): void;
 }
 
 export class Claims {
-  /** The number of the newest open claim on each key, in ascending order of claims. */
+  /**
+   * Maps each claimed item's id or name to the number of the newest open claim on it. Entries are in ascending order of
+   * claim number.
+   */
   readonly #keys = new Map<ClaimKey, number>();
   /** Pending reads, keyed by the claim that blocks them. */
   readonly #waiters = new Map<number, ClaimWaiter[]>();
   #waiting = 0;
-  /** The last claim number. It is never reset, so that no number is reused in a later session. */
+  /** The number of the most recent claim. It is never reset, so that a later lease session never reuses a number. */
   #lastNumber = 0;
   #endedThrough = 0;
 
@@ -42,7 +47,7 @@ export class Claims {
     return claim > this.#endedThrough;
   }
 
-  /** Records that a claim on these keys was sent, with the number `next`. */
+  /** Records that a claim on these item ids or names was sent to the leader. The claim gets the number `this.next`. */
   add(keys: readonly ClaimKey[]): void {
     this.#lastNumber++;
     for (const key of keys) {

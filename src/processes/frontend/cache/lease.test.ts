@@ -15,7 +15,7 @@ function grantOf(request: number, session: number, remainingMs: number = leaseMs
   return { request, session, remainingMs, term: term(inTerm), start: position(5) };
 }
 
-/** Creates a lease with a known leader, and sends the given number of requests at time 0. */
+/** Creates a lease with a known leader, and sends the given number of lease requests, the first at time 0. */
 function requestedLease(requests = 1): Lease {
   const lease = new Lease();
   lease.leaderChanged({ link, term: 1 });
@@ -23,7 +23,7 @@ function requestedLease(requests = 1): Lease {
   return lease;
 }
 
-/** A lease that was requested at 0 and granted at once, as session 3. */
+/** Creates a lease that was requested at time 0 and granted at once, as session 3. */
 function held(): Lease {
   const lease = requestedLease();
   assert.deepEqual(lease.granted(0, link, grantOf(1, 3)), [{ kind: "began", session: 3, start: 5 }]);
@@ -39,7 +39,7 @@ describe("a lease", () => {
     assert.deepEqual([lease.holds(0), lease.session], [false, undefined]);
   });
 
-  test("counts from when its request was sent, not from when the grant came", () => {
+  test("expires relative to when its request was sent, not to when the grant arrived", () => {
     const lease = requestedLease(2);
     const sentMs = cacheLimits.newSessionEveryMs;
     lease.granted(sentMs + 90, link, grantOf(2, 3, 200));
@@ -49,7 +49,7 @@ describe("a lease", () => {
     assert.equal(late.session, undefined);
   });
 
-  test("is renewed regularly in its session, which extends it, and never shortens it", () => {
+  test("is renewed at regular intervals, and a renewal can extend it but never shorten it", () => {
     const lease = held();
     assert.equal(lease.request(renewEveryMs - 1), undefined);
     assert.deepEqual(lease.request(renewEveryMs), { link, request: { request: 2, session: 3 } });
@@ -60,7 +60,7 @@ describe("a lease", () => {
     assert.equal(lease.holds(renewEveryMs + leaseMs - 1), true);
   });
 
-  test("ends exactly once when it expires, even if its renewal has arrived meanwhile", () => {
+  test("reports its expiry exactly once, and is not revived by a renewal that arrives too late", () => {
     const lease = held();
     lease.request(200);
     assert.deepEqual(lease.expire(leaseMs - 1), []);
@@ -83,7 +83,7 @@ describe("a lease", () => {
     assert.deepEqual(forgetful.granted(0, link, grantOf(1, 3, 1e6)), []);
   });
 
-  test("is replaced by a grant for another session or term", () => {
+  test("ends its session when a grant arrives for a different session or Raft term", () => {
     for (const [grant, began] of [
       [grantOf(2, 4), [{ kind: "began", session: 4, start: 5 }]],
       [grantOf(2, 3, leaseMs, 2), []],
@@ -105,7 +105,7 @@ describe("a lease", () => {
     }
   });
 
-  test("is released on recall and requested again only after a delay, or never once it is stopped", () => {
+  test("is not requested again for one lease duration after the leader recalls it, and never again after stop()", () => {
     const lease = held();
     lease.request(50);
     assert.deepEqual(lease.recalled(60, link, 3), ended(false));

@@ -1,15 +1,13 @@
 /**
- * The holder's side of a lease (protocol/lease.ts): when to request it, how long a grant is valid, and when it is
- * over. This class has no socket, timer or clock: times are arguments, in milliseconds of one monotonic
- * clock.
+ * The front-end's side of a cache lease (protocol/lease.ts): when to request it, how long a grant is valid, and when it
+ * is over. This class has no socket, timer or clock: times are arguments, in milliseconds of one monotonic clock.
  *
- * The lease counts from when its request was *sent*. The leader counts from when it sent a round that a
- * majority confirmed, and grants what is left of that when it answers, which is after the request was sent.
- * So a delay on the way shortens the lease and never extends it.
+ * The front-end measures the lease from the moment when it *sent* its request. The leader measures it from its last
+ * heartbeat round that a majority confirmed, and grants the time that remains when it answers, which is after the
+ * request was sent. So a network delay shortens the lease and never extends it.
  *
- * Expiry is final. Once the clock reaches `#untilMs`, the session is over for good, even
- * if the leader has renewed it and the grant is waiting in a socket. This avoids having to prove that
- * the cache missed no change during the gap.
+ * Expiry is final. Once the clock reaches `#untilMs`, the session is over for good, even if the leader has renewed it
+ * and the grant is waiting in a socket. This avoids having to prove that the cache missed no change during the gap.
  */
 
 import { cacheLimits } from "../../../api/http/request/limits.ts";
@@ -24,7 +22,7 @@ export interface LeaseLeader {
   readonly term: number;
 }
 
-/** What the owner of the cache must do after a step of the lease. */
+/** A start or end of a lease session, as returned by the methods of `Lease`. The owner of the cache must act on it. */
 export type LeaseChange =
   /** Drop everything that is cached. If `notifyLeader` is set, also tell the leader that the session has ended. */
   | {
@@ -53,22 +51,22 @@ const distantPastMs = Number.NEGATIVE_INFINITY;
 export class Lease {
   #leader: LeaseLeader | undefined;
   #held: HeldLease | undefined;
-  /** The lease is valid while the clock is below this. */
+  /** The time at which the lease expires. */
   #untilMs = distantPastMs;
   #nextRequestMs = distantPastMs;
   #lastRequest = 0;
-  /** The newest request that was granted. Grants for older requests are ignored. */
+  /** The number of the newest lease request that was granted. Grants for older requests are ignored. */
   #lastGranted = 0;
-  /** The requests to the current leader, by number. */
+  /** The recent lease requests sent to the current leader, keyed by request number. */
   readonly #sent = new Map<number, SentRequest>();
   #stopped = false;
 
-  /** Whether cached replies may be used at this moment. */
+  /** Whether the lease is valid at this time, so that cached replies may be used. */
   holds(nowMs: number): boolean {
     return nowMs < this.#untilMs;
   }
 
-  /** When the next request is due. */
+  /** The time at which the next lease request or renewal is due. */
   get nextRequestMs(): number {
     return this.#nextRequestMs;
   }
@@ -78,7 +76,7 @@ export class Lease {
     return this.#held?.session;
   }
 
-  /** The session that a frame on this link belongs to. The caller has called `expire`. */
+  /** Returns the current lease session if it was granted on this link, and otherwise undefined. Call `expire` first. */
   sessionOf(link: number): number | undefined {
     return this.#held?.link === link ? this.#held.session : undefined;
   }
@@ -90,7 +88,8 @@ export class Lease {
     this.#leader = leader;
     this.#nextRequestMs = distantPastMs;
     const held = this.#held;
-    // A grant may report a new term before the leadership notice does.
+    // Keep a lease that already belongs to this leader and term: a grant may report a new term before the leadership
+    // notice does.
     if (held === undefined || (held.link === leader?.link && held.term >= leader.term)) return noChanges;
     return this.#end(true);
   }
@@ -101,7 +100,8 @@ export class Lease {
   }
 
   /**
-   * The request that is due, to be sent at once. The caller has called `expire` with the same clock reading.
+   * Returns a lease request if one is due; the caller must send it at once. Call `expire` with the same clock reading
+   * first.
    */
   request(nowMs: number): { readonly link: number; readonly request: LeaseRequest } | undefined {
     const leader = this.#leader;
@@ -128,12 +128,13 @@ export class Lease {
     this.#lastGranted = grant.request;
     const untilMs = sent.sentMs + grant.remainingMs;
     if (held !== undefined && grant.session === held.session && grant.term === held.term) {
-      // Every grant is valid by itself: a shorter one revokes nothing.
+      // A renewal can only extend the lease: an earlier, longer grant stays valid.
       this.#untilMs = Math.max(this.#untilMs, untilMs);
       return lapsed;
     }
     const ended = held === undefined ? lapsed : this.#end(false);
-    // The leader renewed a session that this holder has given up, or one that cannot exist in its term.
+    // Do not start a session from an expired grant, or from a renewal of a session that this front-end has given up or
+    // that cannot exist in the grant's term.
     if (grant.session === sent.session || nowMs >= untilMs) return ended;
     this.#held = { session: grant.session, term: grant.term, link };
     this.#untilMs = untilMs;
@@ -141,23 +142,26 @@ export class Lease {
     return [...ended, { kind: "began", session: grant.session, start: grant.start }];
   }
 
-  /** Handles the leader's recall of a session, which always gets a reply. No lease is requested for a while afterwards. */
+  /**
+   * Handles the leader's demand to give up a lease session. The caller always confirms it to the leader. No new lease
+   * is requested for one lease duration.
+   */
   recalled(nowMs: number, link: number, session: number): readonly LeaseChange[] {
     if (link !== this.#leader?.link) return noChanges;
-    // A grant that is still in flight would begin the session that is being ended.
+    // Ignore grants that are still in flight: one of them could start the very session that is being recalled.
     this.#lastGranted = this.#lastRequest;
     const changes = this.#held?.session === session ? this.#end(false) : noChanges;
     this.#nextRequestMs = nowMs + leaseTimes.leaseMs;
     return changes;
   }
 
-  /** Ends the lease for good. */
+  /** Ends the current session, and never requests a lease again. */
   stop(): readonly LeaseChange[] {
     this.#stopped = true;
     return this.release();
   }
 
-  /** Ends the session, and ignores the grants that are on their way. */
+  /** Ends the current session, and ignores any grants still in flight. A new lease can be requested later. */
   release(): readonly LeaseChange[] {
     this.#lastGranted = this.#lastRequest;
     return this.#held === undefined ? noChanges : this.#end(true);

@@ -7,7 +7,7 @@ import { present } from "../../../lib/assert.ts";
 import type { FakeReplica } from "../testing/fake-replica.test-support.ts";
 import { type Answer, raw, shareWorld, until, worldFor } from "../testing/fake-world.test-support.ts";
 
-/** Long, so that a busy machine does not end the lease. The tests end it themselves. */
+/** The lease lasts long enough not to expire on a busy test machine. Tests that need it to end do so explicitly. */
 const leaseMs = 2_000;
 const fish = { name: "FishCo", quantity: 1 };
 
@@ -70,7 +70,7 @@ describe("a front-end with a lease", () => {
     assert.equal((await world.get("/stocks/StoneCo")).status, 404);
   });
 
-  test("answers repeated reads from its cache, under every spelling, without asking anyone", async () => {
+  test("serves repeated reads of an item from its cache, whether by id, by name in any case, or under /api", async () => {
     const first = await warmed("/stocks/FishCo");
     const asked = questions() + catalogQuestions();
     const spellings = ["FishCo", "1", "%46ishCo", "fishCO"].map((name) => `/stocks/${name}`);
@@ -84,7 +84,7 @@ describe("a front-end with a lease", () => {
     assert.equal(questions() + catalogQuestions(), asked);
   });
 
-  test("reports a miss once, and which tier was asked", async () => {
+  test("marks the first read of an item as a cache miss answered by a catalog, and the second as a hit", async () => {
     const asked = questions();
     const miss = await world.get("/stocks/BoarCo");
     assert.deepEqual([cacheOf(miss), timingOf(miss)], ["miss", "frontend, catalog"]);
@@ -112,7 +112,7 @@ describe("a front-end with a lease", () => {
     assert.equal((await world.get(`/stocks?q=${"x".repeat(129)}`)).status, 400);
   });
 
-  test("shows an order in every read that begins after the order's reply, and refills cached items from the leader's push", async () => {
+  test("shows the new stock in the first read after an order, using the row that the leader pushed instead of asking a catalog", async () => {
     await warmed("/stocks");
     const { body } = await warmed("/stocks/FishCo");
     const asked = catalogQuestions();
@@ -128,7 +128,7 @@ describe("a front-end with a lease", () => {
     assert.deepEqual([cacheOf(list), list.body.list[0]?.quantity], ["miss", body.data.quantity - 2]);
   });
 
-  test("delays a read of an item that is being changed, but no other read", async () => {
+  test("delays reads of an item until its pending change commits, while other items are still served from the cache", async () => {
     await warmed("/stocks/BoarCo");
     const { body } = await warmed("/stocks/FishCo");
     let placing: Promise<Answer> | undefined;
@@ -147,7 +147,7 @@ describe("a front-end with a lease", () => {
     assert.deepEqual([cacheOf(read), read.body.data.quantity], ["miss", body.data.quantity - 1]);
   });
 
-  test("asks a catalog when the change is not pushed", async () => {
+  test("fetches a changed item from a catalog if the leader does not push the new row", async () => {
     leader.leases.pushes = false;
     const { body } = await warmed("/stocks/FishCo");
     assert.equal((await world.post("/orders", fish)).status, 200);
@@ -155,7 +155,7 @@ describe("a front-end with a lease", () => {
     assert.deepEqual([cacheOf(read), read.body.data.quantity], ["miss", body.data.quantity - 1]);
   });
 
-  test("does not cache that an item does not exist, and finds it once it is added, whatever its name", async () => {
+  test("does not cache the 404 for a missing item, and finds the item as soon as it is added", async () => {
     const name = "Söhne & Fuchs 🦊";
     const path = `/stocks/${encodeURIComponent(name)}`;
     for (let i = 0; i < 2; i++) {
@@ -168,7 +168,7 @@ describe("a front-end with a lease", () => {
     assert.deepEqual((await warmed(path)).body, miss.body);
   });
 
-  test("asks another catalog if one refuses, is silent or is gone, and a replica if all are", async () => {
+  test("falls back to another catalog if one refuses, is silent or disconnects, and to a replica if all catalogs fail", async () => {
     const [first, second] = world.catalogs;
     assert.ok(first !== undefined && second !== undefined);
     const read = async (): Promise<void> => {
@@ -190,8 +190,9 @@ describe("a front-end with a lease", () => {
     await read();
   });
 
-  test("reports that an order does not exist, usually without a barrier, and even if one replica lags", async () => {
-    // If a replica is slow to answer, the leader is asked, which is allowed.
+  test("answers 404 for a missing order, usually without a leadership check, even if one replica lags", async () => {
+    // Count the reads that need no barrier (leadership check). Some may need one, because a read falls back to the
+    // leader if a replica is slow.
     let without = 0;
     for (let i = 0; i < 100 && without < 4; i++) {
       const { barriers } = leader;
@@ -212,7 +213,7 @@ describe("a front-end with a lease", () => {
       assert.equal((await world.get(`/orders?consistency=stale&atLeast=${position}`)).status, 200);
   });
 
-  test("retries a read without a lease if its position was lost with the old leader", async () => {
+  test("retries a read without the lease if it waits for an uncommitted entry that a leader change discarded", async () => {
     await warmed("/stocks/BoarCo");
     other.leases.remainingMs = leaseMs;
     await announced(() => leader.leases.append([undefined], () => assert.fail("it is lost")));
@@ -232,8 +233,8 @@ describe("a front-end with a lease", () => {
     await warmed("/stocks/FishCo");
   });
 
-  test("waits for the position that a client names, without making a catalog wait for it", async () => {
-    // Session acknowledgements also consume positions, so wait for several positions.
+  test("sends a read with a future atLeast position to the leader, so that no catalog waits for that position", async () => {
+    // Choose a position several ahead, because the front-end's own session acknowledgements also advance the position.
     const next = Number(positionOf(await world.post("/orders", fish))) + 5;
     const asked = leader.questions;
     let isRead = false;
@@ -249,7 +250,7 @@ describe("a front-end with a lease", () => {
       assert.ok(freshness.kind !== "at-least" || freshness.position < next);
   });
 
-  test("drops everything when its lease expires, and then reads behind a barrier", async () => {
+  test("empties its cache when the lease expires, and then has the leader confirm each read", async () => {
     await warmed("/stocks/FishCo");
     const counts = () => present(world.frontend.status().cache, "its counts");
     const { lapses } = counts();
@@ -263,7 +264,7 @@ describe("a front-end with a lease", () => {
     await warmed("/stocks/FishCo");
   });
 
-  test("gives up its lease when it is recalled, and requests another one later", async () => {
+  test("gives up its lease when the leader recalls it, and requests a new one later", async () => {
     const { ended } = leader.leases;
     leader.leases.recall();
     await until("the lease is given up", () => leader.leases.ended > ended);
@@ -271,7 +272,7 @@ describe("a front-end with a lease", () => {
     await warmed("/stocks/FishCo");
   });
 
-  test("starts an empty cache under a new leader or over a new connection", async () => {
+  test("starts a new lease session after a leader change or a reconnection", async () => {
     const begun = (replica: FakeReplica, change: () => void): Promise<void> => {
       const before = replica.leases.begun;
       change();
@@ -291,7 +292,7 @@ describe("a front-end with a lease", () => {
     await warmed("/stocks/FishCo");
   });
 
-  test("reports in its metrics how the cache was used", async () => {
+  test("reports cache hits, misses, bypasses and the lease in its metrics", async () => {
     await warmed("/stocks/FishCo");
     const page = await (await fetch(`${world.url}/metrics`)).text();
     for (const kind of ["hit", "miss", "bypass"])
@@ -302,7 +303,7 @@ describe("a front-end with a lease", () => {
   });
 });
 
-test("replicas answer cache misses without catalogs, a cacheless front-end leases only on demand, and stopping releases the lease", async (t) => {
+test("a front-end requests a lease at start if it has a cache, otherwise at the first read, and releases it when it stops", async (t) => {
   for (const cache of [8, 0]) {
     const world = await worldFor(t, {
       cache,
@@ -323,7 +324,7 @@ test("replicas answer cache misses without catalogs, a cacheless front-end lease
   }
 });
 
-test("a connection that another process accepted is served like any other", async (t) => {
+test("a front-end serves a connection that another process accepted and handed over to it", async (t) => {
   const world = await worldFor(t);
   const accepting = createServer({ pauseOnConnect: true, allowHalfOpen: false });
   t.after(() => accepting.close());

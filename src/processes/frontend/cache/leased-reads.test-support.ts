@@ -35,7 +35,10 @@ export interface Read {
 export class LeaseWorld {
   readonly reads: LeasedReads<string, Read>;
   readonly shown: Read[] = [];
-  /** The claims that were sent. This leader ignores them: a test says what they cover, and when they end. */
+  /**
+   * The item claims that the front-end has sent. The simulated leader ignores them: each test decides which entries
+   * they cover, and when they end.
+   */
   readonly claims: Claim[] = [];
   takesClaims = true;
   readonly #begun: Read[] = [];
@@ -44,7 +47,7 @@ export class LeaseWorld {
   #link = 1;
   #sessions = 0;
   #holder: Holder | undefined;
-  /** When the sessions of disconnected holders expire. */
+  /** The time by which the leases of all disconnected holders have expired. Nothing is committed before then. */
   #outlivedMs = 0;
   #entries: Entry[] = [];
   #committed = 0;
@@ -85,7 +88,10 @@ export class LeaseWorld {
     if (link === this.#link) this.#toLeader.push(arrive);
   }
 
-  /** `link` is read when the frame is sent. */
+  /**
+   * Queues a frame from the leader to the lease holder. `deliver` receives the link that was current when the frame was
+   * queued.
+   */
   #tell(deliver: (link: number) => void): void {
     const link = this.#link;
     this.#toHolder.push(() => deliver(link));
@@ -114,7 +120,7 @@ export class LeaseWorld {
     this.#tell((link) => this.reads.invalidated(this.nowMs, link, invalidation));
   }
 
-  /** Commits the next entry if that is allowed now. */
+  /** Commits the next entry, unless a live lease has not acknowledged it yet. */
   commit(): void {
     const entry = this.#entries[this.#committed];
     if (entry === undefined || this.nowMs < this.#outlivedMs) return;
@@ -138,7 +144,10 @@ export class LeaseWorld {
     this.reads.tick(this.nowMs);
   }
 
-  /** Either elects another leader, which loses some uncommitted entries, or reconnects to the same leader. */
+  /**
+   * Reconnects the lease holder. If `anew` is set, a new leader is elected, which loses up to `lost` uncommitted
+   * entries.
+   */
   lead(anew: boolean, lost: number): void {
     this.#link++;
     this.#toHolder = [];
@@ -147,7 +156,7 @@ export class LeaseWorld {
     this.#holder = undefined;
     if (anew) {
       this.#term++;
-      // Each leader counts its own sessions.
+      // A new leader numbers its lease sessions from the start again.
       this.#sessions = 0;
       this.#entries = this.#entries.slice(0, Math.max(this.#committed, this.#entries.length - lost));
       this.#outlivedMs = Math.max(this.#outlivedMs, this.nowMs + leaseTimes.leaseMs * leaseTimes.driftMargin);
@@ -173,7 +182,10 @@ export class LeaseWorld {
     return read;
   }
 
-  /** A catalog that is `behind` by this many committed entries answers a request, if it may. */
+  /**
+   * Answers one pending cache fill from a catalog that lags by `behind` committed entries. Does nothing if that catalog
+   * is below the fill's minimum position.
+   */
   answer(pick: number, behind: number, fails: boolean): void {
     const asking = this.#asked[pick % Math.max(1, this.#asked.length)];
     if (asking === undefined) return;
@@ -184,7 +196,7 @@ export class LeaseWorld {
     this.reads.completeFill(this.nowMs, asking, content, "catalog");
   }
 
-  /** Reads that have been neither answered nor returned through `leaseLost`. */
+  /** The reads that are still waiting: they have not been answered, failed, or handed back because the lease ended. */
   get waiting(): readonly Read[] {
     return this.#begun.filter(({ answered }) => answered === "no");
   }

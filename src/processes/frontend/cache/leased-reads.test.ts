@@ -19,7 +19,7 @@ const scopeOf = (...touched: readonly number[]): InvalidationScope => ({
   items: touched.map(itemId),
 });
 
-/** A world in which the lease is held and item 1 is cached. */
+/** Creates a simulated front-end that holds a lease and has cached item 1. */
 function worldWithWarmCache(): LeaseWorld {
   const world = new LeaseWorld(8);
   world.tick();
@@ -34,7 +34,7 @@ function worldWithWarmCache(): LeaseWorld {
 const answers = (...reads: readonly (Read | undefined)[]) => reads.map((read) => read?.answered);
 
 describe("a read under a lease", () => {
-  test("of an item that is being changed waits for the leader's push, like all other reads of it", () => {
+  test("of an item that is being changed waits until the leader pushes the new row, without asking a catalog", () => {
     const world = worldWithWarmCache();
     world.append(scopeOf(1), [1]);
     world.deliver(true);
@@ -46,7 +46,7 @@ describe("a read under a lease", () => {
     assert.deepEqual(answers(...waiting, world.read(item(1))), ["shown", "shown", "shown"]);
   });
 
-  test("of an item that turns out to be unchanged is sent to a catalog, once for all readers", () => {
+  test("of an invalidated item that the entry did not change is fetched from a catalog, once for all readers", () => {
     const world = worldWithWarmCache();
     world.append(scopeOf(1), []);
     world.deliver(true);
@@ -59,7 +59,7 @@ describe("a read under a lease", () => {
     assert.deepEqual(answers(...waiting), ["shown", "shown"]);
   });
 
-  test("waits for a push only for a limited time", () => {
+  test("asks a catalog if the leader does not push the changed row within the push timeout", () => {
     const world = worldWithWarmCache();
     world.append(scopeOf(1), [1]);
     world.deliver(true);
@@ -72,7 +72,7 @@ describe("a read under a lease", () => {
     assert.equal(world.pending, 1);
   });
 
-  test("that waits when the lease ends continues as a read without a lease", () => {
+  test("that is still waiting when the lease expires is repeated without a lease", () => {
     const world = worldWithWarmCache();
     world.append(scopeOf(1), [1]);
     world.deliver(true);
@@ -83,7 +83,7 @@ describe("a read under a lease", () => {
     assert.equal(world.reads.cache.entries, 0);
   });
 
-  test("that bypasses the cache falls back to an unleased read only if the lease ends before the answer", () => {
+  test("that bypasses the cache is repeated without a lease only if the lease ends before its answer arrives", () => {
     for (const isLost of [true, false]) {
       const world = worldWithWarmCache();
       const unknown = world.read({ kind: "name", name: "nothing" });
@@ -103,14 +103,14 @@ describe("a read under a lease", () => {
     }
   });
 
-  test("fails if its request fails", () => {
+  test("fails if the catalog request for its item fails", () => {
     const world = worldWithWarmCache();
     const read = world.read(item(2));
     world.answer(0, 0, true);
     assert.equal(read?.answered, "failed");
   });
 
-  test("that began before an invalidation accepts an answer that is too old for the cache", () => {
+  test("that began before an invalidation is answered with the older value, which is not cached", () => {
     const world = worldWithWarmCache();
     world.append(scopeOf(2), [2]);
     world.deliver(true);

@@ -49,7 +49,9 @@ import {
 } from "./reply-cache.ts";
 import { type SharedRequest, WaitingReads } from "./waiting-reads.ts";
 
-/** A request to a catalog, or any replica, for a value at or after `minPosition`. */
+/**
+ * A request to a catalog or replica for the value of a cache miss. The answer must come from `minPosition` or later.
+ */
 export interface CacheFill extends SharedRequest {
   /** The cache's session when the request was sent. */
   readonly session: number;
@@ -64,7 +66,9 @@ export interface LeasedReadsHost<Reader> {
   sendEnd(link: number, session: number): void;
   /** Sends a claim to the leader. Returns false, and sends nothing, if the link's queue is full. */
   sendClaim(link: number, claim: Claim): boolean;
-  /** Sends a request. `completeFill` must then be called exactly once. */
+  /**
+   * Sends the request for a cache miss to a catalog or replica. The host must then call `completeFill` exactly once.
+   */
   request(fill: CacheFill): void;
   /** Answers a read that had to wait. */
   show(reader: Reader, content: ItemReadResult, source: ValueSource): void;
@@ -78,8 +82,8 @@ export interface LeasedReadsHost<Reader> {
 
 export interface LeasedReadsOptions {
   /**
-   * The maximum number of cached replies. With 0, every read costs one miss. The default is as many as fit into
-   * `cacheLimits.defaultBytes`.
+   * The maximum number of cached replies. With 0, every read is a cache miss. If undefined, the cache holds as many
+   * replies as fit into `cacheLimits.defaultBytes`.
    */
   readonly entries: number | undefined;
   readonly urlsOf: UrlsOf;
@@ -90,26 +94,38 @@ interface PendingRead<Reader> {
   readonly reader: Reader;
   readonly cacheable: CacheableRead;
   readonly deadlineMs: number;
-  /** The newest claim that was open when the read began. 0 if none was open, or the read has already waited for it. */
+  /**
+   * The number of the newest item claim (claims.ts) that was open when the read began. The read may have to wait for it
+   * to end. 0 if none was open, or the read has already waited.
+   */
   readonly claim: number;
 }
 
-/** The key for readers of an item that is not known to exist. No topic begins with this character. */
+/**
+ * Returns the key under which reads wait for an item that the cache has never seen. It starts with NUL, so it cannot
+ * collide with a topic's key.
+ */
 function unknownItemKey(cacheable: CacheableRead): CacheKey {
   return `\0${cacheable.kind === "id" ? cacheable.id : cacheable.kind === "name" ? cacheable.name : ""}`;
 }
 
 export class LeasedReads<Reply, Reader> implements HeldLease {
   readonly #host: LeasedReadsHost<Reader>;
-  /** When a reader last asked for the lease, and whether that was too long before the last tick. */
+  /**
+   * The last time at which a read needed the lease. `#isUnused` is set if that was more than `cacheLimits.unusedMs`
+   * before the last tick.
+   */
   #lastUsedMs = Number.POSITIVE_INFINITY;
   #isUnused = false;
   readonly #lease = new Lease();
-  /** The cached replies. A slot may answer a read only if `holds` is true and `isClaimed` is false. */
+  /**
+   * The cached replies. A cached reply may be served only while the lease is valid (`holds`) and none of its items has
+   * a pending write (`isClaimed`).
+   */
   readonly cache: ReplyCache<Reply>;
   readonly #waiting = new WaitingReads<PendingRead<Reader>>();
   readonly #claims = new Claims();
-  /** Callbacks of reads that bypass the cache. There are no more than reads in flight. */
+  /** The lease-lost callbacks of the reads in flight that rely on the lease but bypass the cache. */
   readonly #bypassingReads = new Set<() => void>();
 
   constructor({ entries, urlsOf }: LeasedReadsOptions, host: LeasedReadsHost<Reader>) {
@@ -123,7 +139,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     return this.#waiting.size + this.#claims.waiting;
   }
 
-  /** Whether a read that began before this clock reading may be answered under the lease. */
+  /** Whether the lease is valid at `nowMs`. If so, any read that began before `nowMs` may rely on the lease. */
   holds(nowMs: number): boolean {
     return this.#lease.holds(nowMs);
   }
@@ -131,7 +147,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   /** Returns `holds(nowMs)`, and records that a reader used the lease. The lease is renewed only while there are readers. */
   use(nowMs: number): boolean {
     this.#lastUsedMs = nowMs;
-    // The request for a lease leaves ahead of this reader's barrier, so that the grant arrives in time for it.
+    // Request a lease now, ahead of the barrier (leadership check) that this read will send, so that the grant arrives
+    // in time for this read.
     if (this.#isUnused) this.tick(nowMs);
     return this.holds(nowMs);
   }
@@ -140,7 +157,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     return !this.#isUnused;
   }
 
-  /** Whether an open claim includes an item of this filled slot. */
+  /** Whether this cached reply contains an item that this front-end has claimed for a pending write (claims.ts). */
   isClaimed(slot: CacheSlot<Reply>): boolean {
     const { newest } = this.#claims;
     if (newest === 0 || slot.unclaimedAt === newest) return false;
@@ -154,8 +171,9 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   }
 
   /**
-   * The caller has checked `holds(nowMs)`. Returns the slot if it is filled and unclaimed. Otherwise the reader waits, and
-   * exactly one of the host's `show`, `fail` and `leaseLost` will be called for it.
+   * Reads through the cache. The caller must have checked `holds(nowMs)`. Returns the cache slot if it has a value and
+   * none of its items is claimed for a pending write. Otherwise the reader waits, and exactly one of the host's `show`,
+   * `fail` and `leaseLost` will be called for it.
    */
   read(
     cacheable: CacheableRead,
@@ -170,7 +188,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       return slot;
     }
     const read = { reader, cacheable, deadlineMs, claim: this.#claims.newest };
-    // Whether an item is claimed can be determined only from its row, so the row is requested at once.
+    // Fetch an uncached item at once, even while claims are open: only its row can tell whether a claim includes it.
     if (read.claim === 0 || (slot === undefined && cacheable.kind !== "page"))
       this.#awaitValue(nowMs, read, key);
     else this.#readAfterClaims(nowMs, read);
@@ -241,7 +259,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
       const key = cacheable.kind === "page" ? pageKey(cacheable) : content.rows[0]?.id;
       if (key !== undefined) this.cache.fill(session, key, content);
     }
-    // The readers of an ended session were returned through `leaseLost`, so nobody waits for this answer.
+    // If the lease session has ended, its readers were already handed back through `leaseLost`, so nobody waits for
+    // this answer.
     if (session !== this.cache.session) return;
     if (content !== undefined) this.#answerWaitingReads(nowMs, fill.key, content, source);
     const { failed, request } = this.#waiting.settle(fill, nowMs, content !== undefined);
@@ -262,7 +281,10 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     }
   }
 
-  /** Whether this item is unaffected by all entries that claims cover, including entries whose invalidations are still in flight. */
+  /**
+   * Whether a fetched item can be served without waiting for open claims: no open claim includes the item, and it has
+   * not been invalidated since it was read.
+   */
   #isUnaffectedByClaims({ position, rows }: ItemReadResult): boolean {
     const [row] = rows;
     if (row === undefined || this.#claims.includesAny(rows)) return false;
@@ -282,7 +304,10 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     this.#host.sendEnd(link, session);
   }
 
-  /** Applies an invalidation. One from an earlier session is ignored, because no leader waits for its acknowledgement. */
+  /**
+   * Applies and acknowledges a cache invalidation from the leader. An invalidation for an earlier lease session is
+   * ignored, because no leader waits for its acknowledgement.
+   */
   invalidated(nowMs: number, link: number, { index, position, scope }: Invalidation): void {
     this.#applyChanges(this.#lease.expire(nowMs));
     const session = this.#lease.sessionOf(link);
@@ -291,19 +316,26 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     this.#host.sendAcknowledgement(link, { session, index });
   }
 
-  /** Claims the items, if a session is held on this link, and returns whether it did. The caller sends their submissions next. */
+  /**
+   * Claims items that this front-end is about to write: acknowledges their invalidations in advance. Returns whether
+   * the claim was sent, which requires a valid lease on this link. The caller sends the writes next.
+   */
   claim(nowMs: number, link: number, items: readonly ItemReference[]): boolean {
     const session = this.#lease.sessionOf(link);
     if (session === undefined || !this.holds(nowMs)) return false;
     const keys = claimKeys(items);
     if (keys.length === 0 || keys.length > claimLimits.itemsPerClaim) return false;
-    // The leader would never end a claim that it did not get. No bytes leave before this call returns.
+    // Record the claim only if it was sent, because the leader would never end a claim that it did not receive.
+    // Recording it after sending is safe: no bytes leave before this method returns.
     if (!this.#host.sendClaim(link, { session, number: this.#claims.next, keys })) return false;
     this.#claims.add(keys);
     return true;
   }
 
-  /** Applies the invalidation of an entry that the claims cover. */
+  /**
+   * Applies an invalidation that this front-end has acknowledged in advance with a claim, so no acknowledgement is
+   * sent.
+   */
   covered(nowMs: number, link: number, entry: Invalidation): void {
     this.#applyChanges(this.#lease.expire(nowMs));
     if (this.#lease.sessionOf(link) !== undefined) this.cache.invalidate(entry.position, entry.scope);
@@ -319,7 +351,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   changed(nowMs: number, link: number, at: Position, pushed: readonly ItemRow[]): void {
     this.#applyChanges(this.#lease.expire(nowMs));
     if (this.#lease.sessionOf(link) === undefined) return;
-    // Skip items that use other items: their availability depends on those items, and a pushed row does not include it.
+    // Skip items that draw on the stock of other items, such as bundles. Their availability depends on those other
+    // items, which a pushed row does not include.
     const rows = pushed.filter((row) => !usesOtherItems(row));
     this.cache.changed(at, rows);
     if (this.#waiting.size === 0) return;
@@ -328,7 +361,10 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     for (const request of this.#waiting.pushedThrough(at)) this.#requestFill(request);
   }
 
-  /** Call this every few milliseconds. */
+  /**
+   * Expires or renews the lease, and fetches the values whose push from the leader is overdue. Call this every few
+   * milliseconds.
+   */
   tick(nowMs: number): void {
     this.#applyChanges(this.#lease.expire(nowMs));
     for (const request of this.#waiting.overdue(nowMs)) this.#requestFill(request);
@@ -338,13 +374,13 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     if (due !== undefined) this.#host.sendRequest(due.link, due.request);
   }
 
-  /** How long the next call of `tick` may be delayed. */
+  /** Returns the number of milliseconds by which the next call of `tick` may be delayed. */
   restMs(nowMs: number): number {
     if (this.waiting > 0) return 0;
     return this.isInUse ? Math.max(0, this.#lease.nextRequestMs - nowMs) : Number.POSITIVE_INFINITY;
   }
 
-  /** Gives up the lease for good. */
+  /** Gives up the lease, and never requests another. */
   stop(): void {
     this.#applyChanges(this.#lease.stop());
   }

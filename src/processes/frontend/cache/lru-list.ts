@@ -1,9 +1,9 @@
 /**
- * Nodes in the order of their last use (LRU). The links are fields of the nodes, so that using one costs a
- * few writes.
+ * A doubly linked list that orders nodes by their last use (LRU). The pointers are fields of the nodes themselves, so
+ * marking a node as used costs only a few writes.
  */
 
-/** Fields that each node carries and only the list writes. A new node has `unlinked`. */
+/** The fields that every node of an `LruList` must have. Only the list writes them. Initialise them from `unlinked`. */
 export interface LruNode<T> {
   newer: T | undefined;
   older: T | undefined;

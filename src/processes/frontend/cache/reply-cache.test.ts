@@ -40,7 +40,7 @@ function fill(cache: ReplyCache<string>, key: CacheKey, what: ItemReadResult): b
 }
 
 describe("the cache", () => {
-  test("finds an item it has seen by its id and by any spelling, even after it was dropped", () => {
+  test("resolves a previously seen item by id, or by name in any case, even after its cached value was dropped", () => {
     const cache = createCache();
     assert.equal(cache.keyOf({ kind: "name", name: "ITEM1" }), undefined);
     assert.equal(cache.keyOf({ kind: "id", id: 1 }), undefined);
@@ -51,7 +51,7 @@ describe("the cache", () => {
     assert.equal(cache.keyOf({ kind: "id", id: 1 }), 1);
   });
 
-  test("accepts an item that was added in this session only from a state that includes the addition", () => {
+  test("requires reads of a newly added item to come from a position at or after its creation", () => {
     const cache = createCache();
     cache.invalidate(position(12), lists());
     fill(cache, 5, content(14, rowOf(5, 12)));
@@ -60,7 +60,7 @@ describe("the cache", () => {
     assert.equal(cache.minPositionOf(5), 15);
   });
 
-  test("finds a slot by its exact URLs, until it is dropped", () => {
+  test("finds a cached reply by each of its URLs, until the reply is evicted or the cache is cleared", () => {
     const cache = createCache(1);
     fill(cache, 1, content(10, rowOf(1, 3)));
     assert.equal(cache.byUrl("/1"), cache.find(1));
@@ -72,7 +72,7 @@ describe("the cache", () => {
     assert.equal(cache.byUrl("/2"), undefined);
   });
 
-  test("drops changed items, every page that contains one, and their prepared replies", () => {
+  test("drops an invalidated item and every page that contains it, and keeps the other items and pages", () => {
     const cache = createCache();
     for (const id of [1, 2]) fill(cache, id, content(10, rowOf(id, 3)));
     fill(cache, "", content(10, rowOf(1, 3), rowOf(2, 3)));
@@ -90,7 +90,7 @@ describe("the cache", () => {
     assert.equal(cache.acknowledged, 12);
   });
 
-  test("accepts an item only from a state that includes the session's start and its last invalidation", () => {
+  test("rejects an item that was read before the lease session began, or before the item's last invalidation", () => {
     const cache = createCache();
     assert.equal(fill(cache, 1, content(9, rowOf(1, 3))), false);
     assert.equal(fill(cache, 1, content(10, rowOf(1, 3))), true);
@@ -101,7 +101,7 @@ describe("the cache", () => {
     assert.equal(fill(cache, 1, content(12, rowOf(1, 12))), true);
   });
 
-  test("accepts a page only from a state that includes the last invalidations of its items and of lists", () => {
+  test("rejects a page that was read before the last invalidation of one of its items, or of all lists", () => {
     const cache = createCache();
     cache.invalidate(position(12), items(2));
     assert.equal(fill(cache, "", content(11, rowOf(1, 3), rowOf(2, 3))), false);
@@ -114,7 +114,7 @@ describe("the cache", () => {
     assert.equal(cache.minPositionOf(1), 10);
   });
 
-  test("drops everything, and accepts nothing older, if anything may have changed", () => {
+  test("drops everything after an invalidation of all items, and then rejects values read before it", () => {
     const cache = createCache();
     fill(cache, 1, content(10, rowOf(1, 3)));
     fill(cache, "", content(10, rowOf(1, 3)));
@@ -125,7 +125,7 @@ describe("the cache", () => {
     assert.equal(fill(cache, 1, content(15, rowOf(1, 3))), true);
   });
 
-  test("never stores a missing item, an empty page, or a value that was requested in an earlier session", () => {
+  test("never stores a missing item, an empty page, or a value that was requested in an earlier lease session", () => {
     const cache = createCache();
     const { session } = cache;
     for (const key of [1, "ds"]) assert.equal(fill(cache, key, content(20)), false);
@@ -134,7 +134,7 @@ describe("the cache", () => {
     assert.equal(cache.fill(session, 1, content(20, rowOf(1, 3))), false);
   });
 
-  test("is refilled by a push only for slots that are in use, and only with newer values", () => {
+  test("stores a row that the leader pushes only if the item was cached before and has no later invalidation", () => {
     const cache = createCache();
     fill(cache, 1, content(10, rowOf(1, 3)));
     cache.invalidate(position(12), items(1, 2));
@@ -149,14 +149,14 @@ describe("the cache", () => {
     assert.equal(cache.expectsPush(1), false);
   });
 
-  test("keeps the newer value if answers arrive in another order", () => {
+  test("keeps the newer value if an older answer for the same item arrives later", () => {
     const cache = createCache();
     fill(cache, 1, content(20, rowOf(1, 3)));
     assert.equal(fill(cache, 1, content(12, rowOf(1, 3))), true);
     assert.equal(cache.find(1)?.content?.position, 20);
   });
 
-  test("drops the least recently used slot to make room, and counts it if it held a reply", () => {
+  test("evicts the least recently used slot when full, and counts an eviction only if the slot held a reply", () => {
     const cache = createCache(2);
     fill(cache, 1, content(10, rowOf(1, 3)));
     fill(cache, 2, content(10, rowOf(2, 3)));
@@ -216,7 +216,7 @@ test("for any event sequence, the cache holds no invalidated value and stays wit
   fc.assert(
     fc.property(fc.array(happening, { maxLength: 80 }), fc.integer({ min: 1, max: 6 }), (course, bound) => {
       const cache = createCache(bound, 0);
-      /** Records the positions at which each item was changed, and what each entry changed. */
+      /** For each item, the positions at which it changed. `log` records which items each entry changed. */
       const history = new Map(ids.map((id) => [id, [0]]));
       const log: { readonly at: number; readonly changed: readonly number[] }[] = [];
       let at = 0;

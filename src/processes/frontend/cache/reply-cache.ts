@@ -1,16 +1,18 @@
 /**
- * The replies that a front-end caches under a lease: items, and first pages of items. This class decides what
- * may be kept and what must be dropped. It knows nothing of leases, sockets or clocks (leased-reads.ts
- * combines them).
+ * The replies that a front-end caches under a lease: items, and first pages of item lists. This class decides what may
+ * be kept and what must be dropped. It knows nothing of leases, sockets or clocks (leased-reads.ts combines them).
  *
- * The rule: while the lease is live, every change is invalidated here before any client can see it.
- * So a value that was read at or after an item's last invalidation is current until the next one. The cache
- * therefore keeps minimum positions: for each item; for all items (the session's start, and the last entry
- * that might change anything); and for lists (the last entry that might add an item to one). A page must not
- * be below the minimum of any item on it, nor below that of lists, and no value below that of an item which
- * its items use. That an item does not exist is never
- * cached, nor is an empty page, because an item that does not exist yet has no invalidations. Once an item is
- * seen, its minimum is not below the position at which it was seen to exist.
+ * While the lease is valid, every change is invalidated here before any client can see it. So a value that was read at
+ * or after an item's last invalidation is current until the next one. The cache therefore keeps the minimum position
+ * from which a value must have been read:
+ * - for each item: its last invalidation;
+ * - for all items: the session's start, or the last entry that might have changed any item;
+ * - for lists: the last entry that might have added an item to a list.
+ *
+ * A page must satisfy the minimum for lists and that of every item on it. An item that draws on the stock of other
+ * items, such as a bundle, must also satisfy their minimums. A missing item or an empty page is never cached, because
+ * an item that does not exist yet has no invalidations. Once an item is seen, its minimum is not below the position at
+ * which it was seen to exist.
  *
  * A *slot* holds one item or page that somebody asked for. Beyond the capacity, the least recently used slots are
  * dropped. An invalidation empties the slot but keeps it, so that the values that the leader pushes refill exactly the
@@ -30,10 +32,16 @@ import { contentBytes, slotBytes } from "./reply-size.ts";
 /** An item's id, or a page's key from `pageKey`. */
 export type CacheKey = number | string;
 
-/** The prefix of the key of a product's page. No topic begins with this character. */
+/**
+ * Prefix for the cache key of a page that lists one product's variants. No topic begins with this character, so the
+ * keys cannot collide.
+ */
 export const productPagePrefix = "\x01";
 
-/** The prefix of the key and of the URLs of a page without hidden items. No topic or URL begins with this character. */
+/**
+ * Prefix for the cache key and URLs of a page that omits hidden items. No topic or URL begins with this character, so
+ * they cannot collide.
+ */
 export const publicPagePrefix = "\x02";
 
 /** The cache key of a page. The page of all items has the empty key, which is not a valid topic. */
@@ -42,22 +50,25 @@ export const pageKey = ({ topic = "", product, isPublic }: CacheablePage): strin
 
 export interface CacheSlot<Reply> extends LruNode<CacheSlot<Reply>> {
   readonly key: CacheKey;
-  /** The name that the slot's item, if any, had when the URLs were made. */
+  /** The item's name at the time when `urls` was computed. Used to detect that the item was renamed. */
   name: string;
-  /** Whether the item used the stock of other items when it was last read. Pushes do not fill such a slot. */
+  /**
+   * Whether the cached item draws on the stock of other items, as a bundle does. Rows pushed by the leader do not
+   * refill such a slot.
+   */
   usesOtherItems: boolean;
   /** The cached rows; undefined after an invalidation. Only the cache writes this field. */
   content: ItemReadResult | undefined;
-  /** The complete reply for this `content`, made by the code that sends it. The cache only drops it. */
+  /** The rendered HTTP reply for `content`. The code that sends the reply stores it here; the cache only clears it. */
   reply: Reply | undefined;
   /**
-   * The number of the newest claim when `content` was last checked and found unclaimed, or 0 if never. The cache only
-   * resets this field.
+   * The newest claim number at the time when `content` was last found to contain no claimed item, or 0 if it was never
+   * checked. Saves repeating that check. The cache only resets this field.
    */
   unclaimedAt: number;
   /** The URLs under which `byUrl` finds this slot. */
   urls: readonly string[];
-  /** The estimated size of `content` and `reply`. */
+  /** The estimated memory use of `content` and `reply`, in bytes. */
   contentBytes: number;
 }
 
@@ -67,7 +78,7 @@ export interface Capacity {
   readonly bytes: number;
 }
 
-/** All URLs that are answered with the slot's reply. */
+/** Returns all request URLs that this cached item or page answers. */
 export type UrlsOf = (key: CacheKey, content: ItemReadResult) => readonly string[];
 
 export interface CachedValue {
@@ -75,11 +86,14 @@ export interface CachedValue {
   readonly content: ItemReadResult;
 }
 
-/** Observes cache changes for request traces. It is called only while it is active, and never with an empty list. */
+/**
+ * Observes cache changes for request traces. The cache calls it only while `isActive` is true, and never with an empty
+ * list.
+ */
 export interface CacheObserver {
   readonly isActive: boolean;
   invalidated(at: Position, values: readonly CachedValue[]): void;
-  /** An entry has invalidated all values. */
+  /** Called when a log entry has invalidated the whole cache. */
   emptied(): void;
   refilled(at: Position, values: readonly CachedValue[]): void;
   evicted(values: readonly CachedValue[], by: ItemReadResult): void;
@@ -89,7 +103,10 @@ const positionZero = position(0);
 
 export const usesOtherItems = ({ links }: ItemRow): boolean => links?.uses !== undefined;
 
-/** Returns the items whose changes invalidate this content, except the item that the key names. */
+/**
+ * Returns the ids of the other items that a cached value depends on: the items on a page, and the items whose stock
+ * they draw on. A change to any of them invalidates the value.
+ */
 function dependenciesOf(key: CacheKey, { rows }: ItemReadResult): readonly ItemId[] {
   const ids = typeof key === "number" ? [] : rows.map(({ id }) => id);
   for (const { links } of rows) if (links?.uses !== undefined) ids.push(...links.uses.map(({ id }) => id));
@@ -108,14 +125,14 @@ export class ReplyCache<Reply> {
   /** The filled slots that depend on an item: pages that contain it, and items that use its stock. */
   readonly #dependents = new Map<ItemId, Set<CacheSlot<Reply>>>();
   /**
-   * The ids of existing items, by the folded name that they had when they were last seen. This survives sessions, and
-   * is bounded by the number of items that a market may have. An item may have been renamed since, so whoever asks by
-   * name must check the name of what is found.
+   * Maps case-folded names to the ids of the items that had them when last seen. The map survives lease sessions, and
+   * is bounded by the number of items that a market may have. An item may have been renamed since, so a caller that
+   * looks up by name must check the name of the result.
    */
   readonly #idsByName = new Map<string, ItemId>();
   /** Folded item names, keyed by item id. */
   readonly #names = new Map<number, string>();
-  /** The position of each item's last invalidation in this session. */
+  /** For each item, the position of its last invalidation in this lease session. */
   readonly #invalidated = new Map<number, Position>();
   #minListPosition = positionZero;
   #minPosition = positionZero;
@@ -149,17 +166,26 @@ export class ReplyCache<Reply> {
     return this.#evictions;
   }
 
-  /** The session under which values are requested now. It changes with every `begin` and `clear`. */
+  /**
+   * A counter that changes with every `begin` and `clear`. Pass it back to `fill`, so that a value requested in an
+   * earlier lease session is not cached.
+   */
   get session(): number {
     return this.#session;
   }
 
-  /** The position of the last invalidation that was applied. At first, the session's start. */
+  /**
+   * The position of the last invalidation that the cache has applied, or the start of the lease session if there was
+   * none.
+   */
   get acknowledged(): Position {
     return this.#acknowledged;
   }
 
-  /** Begins a session with an empty cache. Entries up to `start` will not be reported. */
+  /**
+   * Begins a lease session with an empty cache. The leader sends no invalidations for positions up to `start`, so older
+   * values are rejected.
+   */
   begin(start: Position): void {
     this.clear();
     this.#minListPosition = start;
@@ -207,7 +233,9 @@ export class ReplyCache<Reply> {
     if (dropped?.length) this.observer?.invalidated(at, dropped);
   }
 
-  /** A list in which to collect values for the observer, if that is active. */
+  /**
+   * Returns an empty array in which to collect values for the trace observer, or undefined if no observer is active.
+   */
   #listForObserver(): CachedValue[] | undefined {
     return this.observer?.isActive ? [] : undefined;
   }
@@ -234,7 +262,7 @@ export class ReplyCache<Reply> {
     }
   }
 
-  /** The slot, if it is filled. */
+  /** Returns the slot for this key, or undefined if there is none or it holds no value. */
   find(key: CacheKey): CacheSlot<Reply> | undefined {
     const slot = this.#slots.get(key);
     return slot?.content === undefined ? undefined : slot;
@@ -254,8 +282,8 @@ export class ReplyCache<Reply> {
   }
 
   /**
-   * Whether the entry that last changed the item may still be in progress, so that the leader will push the
-   * new value.
+   * Whether the leader is still expected to push this item's new row: the item was invalidated by an entry whose rows
+   * have not arrived yet.
    */
   expectsPush(key: CacheKey): boolean {
     if (typeof key !== "number" || this.#slots.get(key)?.usesOtherItems) return false;
@@ -263,14 +291,17 @@ export class ReplyCache<Reply> {
     return invalidated !== undefined && invalidated > this.#changedThrough;
   }
 
-  /** Stores a value that was requested under `session`. Returns whether it was cached. */
+  /**
+   * Caches a fetched value, unless it is outdated or `session` is not the current lease session. Returns whether the
+   * value was accepted.
+   */
   fill(session: number, key: CacheKey, content: ItemReadResult): boolean {
     const [first] = content.rows;
     if (first === undefined) return false;
     if (typeof key === "number") this.#recordItem(first);
     if (this.isOff || session !== this.#session || !this.#isCurrent(key, content)) return false;
     let slot = this.#slots.get(key);
-    // Answers may arrive in another order: keep the newer one.
+    // Answers may arrive out of order, so keep the newer value.
     if (slot?.content !== undefined && slot.content.position >= content.position) return true;
     slot ??= this.#createSlot(key, content);
     this.#put(slot, content);
@@ -304,12 +335,15 @@ export class ReplyCache<Reply> {
     return this.isUnchanged(at, dependenciesOf(key, content), false);
   }
 
-  /** Whether none of these items was invalidated after `at`. With `isList`, also requires that no item has joined a list. */
+  /**
+   * Whether none of these items was invalidated after position `at`. With `isList`, also requires that no item was
+   * added to any list after `at`.
+   */
   isUnchanged(at: Position, items: readonly ItemId[], isList: boolean): boolean {
     return (!isList || at >= this.#minListPosition) && items.every((id) => at >= this.#minItemPosition(id));
   }
 
-  /** The leader pushed the rows that a committed entry changed. */
+  /** Refills existing slots with the rows that a committed entry changed, which the leader has pushed. */
   changed(at: Position, rows: readonly ItemRow[]): void {
     if (at > this.#changedThrough) this.#changedThrough = at;
     const refilled = this.#listForObserver();
@@ -389,7 +423,10 @@ export class ReplyCache<Reply> {
     return typeof key === "number" ? this.#filledItems : this.#filledPages;
   }
 
-  /** Evicts the slot, and returns whether it held a reply. This is always safe: the next reader just has a cache miss. */
+  /**
+   * Evicts the cached item or page for this read, and returns whether a reply was cached. This is always safe: the next
+   * reader just has a cache miss.
+   */
   forget(cacheable: CacheableRead): boolean {
     const key = this.keyOf(cacheable);
     const slot = key === undefined ? undefined : this.#slots.get(key);

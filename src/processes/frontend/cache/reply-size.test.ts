@@ -36,7 +36,7 @@ const cases: Record<string, { readonly fields: Partial<ItemRow>; readonly rows: 
 };
 
 for (const [name, { fields, rows }] of Object.entries(cases))
-  test(`a full cache of ${name} uses most of its byte limit on the heap, and never more`, () => {
+  test(`a cache filled with ${name} uses between 40 % and 100 % of its estimated size on the heap`, () => {
     const bytes = 6 * 1024 * 1024;
     const renderer = createRenderer("USD");
     const before = heapBytes();

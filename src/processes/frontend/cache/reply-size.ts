@@ -1,18 +1,18 @@
 /**
- * Estimates of the heap that cached replies take, in bytes. The figures were measured with Node 24 on 64 bits. They are
- * high rather than low, and reply-size.test.ts compares them with the heap.
+ * Estimates how many bytes of heap the cached replies take. The figures were measured with 64-bit Node 24, and err on
+ * the high side. reply-size.test.ts compares them with actual heap use.
  */
 import type { ItemRow } from "../../../market/tables/rows.ts";
 
 const sizes = {
   slot: 320,
-  /** Bytes for a URL: its string, and its entries in the slot and in the index. */
+  /** Bytes per cached URL: its string, and its entries in the cache slot and in the URL index. */
   url: 120,
-  /** Bytes for the headers of the prepared reply. */
+  /** Bytes per cached reply, for its pre-rendered HTTP headers. */
   content: 760,
-  /** Bytes for a row: its object, and the fields that every item has in the reply. */
+  /** Bytes per item row: the row object, and the JSON fields that every item has in the reply. */
   row: 340,
-  /** Bytes for a character: up to two in the row, and three in the reply. */
+  /** Bytes per character of an item's texts: up to two in the row (UTF-16), and three in the reply (UTF-8). */
   character: 5,
   /** Bytes for one entry in the index of an item's dependents. */
   dependency: 240,
@@ -25,7 +25,7 @@ export function slotBytes(urls: readonly string[]): number {
   return bytes;
 }
 
-/** Estimates the memory of the rows and of the reply that is made of them. */
+/** Estimates the memory of cached item rows and of the HTTP reply rendered from them, in bytes. */
 export function contentBytes(rows: readonly ItemRow[], dependencies: number): number {
   let characters = 0;
   for (const { name, title = "", topic = "", sku = "", terms, links, places } of rows) {

@@ -1,11 +1,11 @@
 /**
- * Reads that wait for a value. Readers of the same item or page share one request. While an item is being
- * changed, its readers wait first for the leader to push the new value. This class has no clock and no
- * socket; times are arguments.
+ * Reads that missed the cache and wait for a value. Readers of the same item or page share one request. While an item
+ * is being changed, its readers wait first for the leader to push the new value. This class has no clock and no socket;
+ * times are arguments.
  *
- * Each reader has a minimum position, fixed when it came: its answer must not be older. A value at some
- * position satisfies every reader whose minimum is not above it, whoever delivered the value. For the others,
- * the value is requested again.
+ * Each reader has a minimum position, fixed when it arrives: its answer must not be older. A value read at some
+ * position satisfies every reader whose minimum is not above that position, whoever delivered the value. For the
+ * remaining readers, the value is requested again.
  */
 
 import type { CacheableRead } from "../../../api/http/reads/item-read.ts";
@@ -13,7 +13,7 @@ import { cacheLimits } from "../../../api/http/request/limits.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { CacheKey } from "./reply-cache.ts";
 
-/** A request to be sent for the readers of one item or page. It is answered with its `number`. */
+/** One request that fetches an item or page for all its waiting readers. `number` matches the answer to the request. */
 export interface SharedRequest {
   readonly number: number;
   readonly key: CacheKey;
@@ -50,14 +50,14 @@ export class WaitingReads<Reader> {
     return this.#size;
   }
 
-  /** Whether no more readers may be added. */
+  /** Whether the number of waiting readers has reached its limit. */
   get isFull(): boolean {
     return this.#size >= cacheLimits.waitingReads;
   }
 
   /**
-   * Adds a reader, and returns the request to send now, if any. With `pushDeadlineMs`, readers wait for the push first.
-   * The caller must have checked `isFull`.
+   * Adds a reader, and returns the request to send now, if any. If `pushDeadlineMs` is given, no request is sent before
+   * that time, because the leader is expected to push the value. The caller must have checked `isFull`.
    */
   add(
     key: CacheKey,
@@ -85,8 +85,8 @@ export class WaitingReads<Reader> {
   }
 
   /**
-   * Removes and returns the readers that a value at position `at` satisfies. A value that depends on other items must
-   * also include every change, to any item, from before the reader arrived.
+   * Removes and returns the readers for which a value read at position `at` is new enough. If the value depends on
+   * other items, it must also include every invalidation, of any item, from before the reader arrived.
    */
   release(key: CacheKey, at: Position, dependsOnOthers = false): readonly Reader[] {
     const shared = this.#sharedReads.get(key);
@@ -98,9 +98,9 @@ export class WaitingReads<Reader> {
   }
 
   /**
-   * Completes a request that has failed, or whose value was passed to `release`. If it failed at
-   * its deadline, only readers without time left fail. If it failed earlier, all fail, because another
-   * request at once would fail too.
+   * Finishes a request that has failed, or whose value was passed to `release`. Returns the readers that fail, and a
+   * new request for those that keep waiting. If the request failed before its deadline, all readers fail, because an
+   * immediate retry would fail too. Otherwise only readers past their own deadline fail.
    */
   settle(
     { key, number, deadlineMs: requestDeadlineMs }: SharedRequest,
@@ -115,14 +115,14 @@ export class WaitingReads<Reader> {
   }
 
   /**
-   * Every change up to `at` was pushed, and `release` was called for its rows. Readers that still wait for
-   * such a push will not get one.
+   * Call this when the leader has pushed every change up to position `at`, after calling `release` for the pushed rows.
+   * Returns requests for the readers that expected one of those pushes and did not get it.
    */
   pushedThrough(at: Position): readonly SharedRequest[] {
     return this.#requestWhere(({ waiters }) => waiters.every(({ minPosition }) => minPosition <= at));
   }
 
-  /** Requests for values that were not pushed in time. */
+  /** Returns requests for the values that the leader did not push in time. */
   overdue(nowMs: number): readonly SharedRequest[] {
     return this.#requestWhere(({ pushDeadlineMs }) => pushDeadlineMs <= nowMs);
   }

@@ -11,7 +11,10 @@ import { listenerFor } from "../testing/listener.test-support.ts";
 
 const get = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
 
-/** Words in a request's URL say what its handler does. The clock moves only by a millisecond for each request. */
+/**
+ * Starts a listener whose handler obeys words in the URL: `protect`, `release`, `never` (no reply) and `node` (no
+ * direct answer). Its fake clock advances by one millisecond per request.
+ */
 async function serve(t: TestContext, connections: number) {
   const clock = { ms: 0 };
   const log: string[] = [];
@@ -48,7 +51,7 @@ async function serve(t: TestContext, connections: number) {
   return { ...listener, clock, log, open, ask, used };
 }
 
-test("at the limit, new connections evict silent clients and incomplete requests, but no protected or busy connection", async (t) => {
+test("at the connection limit, new connections evict silent clients and incomplete requests, but no protected or busy connection", async (t) => {
   const { connections, clock, log, open, ask, used } = await serve(t, 8);
   const protectedSockets = [await used("/protect"), await used("/node/protect")];
   const busy = ["/never", "/node/never"].map((url) => open().end(get(url)).resume());
@@ -67,7 +70,7 @@ test("at the limit, new connections evict silent clients and incomplete requests
   );
 });
 
-test("a protected connection is evicted last, and only after a second without a request", async (t) => {
+test("a connection protected from eviction is still evicted after a second idle, but only after all ordinary ones", async (t) => {
   const { clock, open, ask, used } = await serve(t, 3);
   const [first, second, ordinary] = [await used("/protect"), await used("/protect"), await used("/")];
   await ask(first, "/");
@@ -77,7 +80,7 @@ test("a protected connection is evicted last, and only after a second without a 
 });
 
 for (const path of ["/direct", "/node"]) {
-  test(`a reply to ${path} closes a released connection only if many are open, and never closes a protected connection`, async (t) => {
+  test(`when connections are scarce, the handler of ${path} can close its connection after the reply, unless it is protected`, async (t) => {
     const { open, ask, used } = await serve(t, 3);
     const buyer = open();
     assert.match(await ask(buyer, `${path}/release`), /Connection: keep-alive/);
@@ -87,7 +90,7 @@ for (const path of ["/direct", "/node"]) {
   });
 }
 
-test("a hold on a new connection overtakes polls that arrived before it, and all are answered", async (t) => {
+test("a hold request on a new connection is answered ahead of earlier waiting-room polls, and no poll is lost", async (t) => {
   const { connections, clock, log, ask, used } = await serve(t, 100);
   const buyers = await Promise.all(Array.from({ length: 60 }, () => used("/")));
   log.length = 0;
@@ -100,7 +103,7 @@ test("a hold on a new connection overtakes polls that arrived before it, and all
   await until("the backlog to end", () => connections.backlogSinceMs === undefined);
 });
 
-test("a queued poll keeps its late body and a pipelined request, even after the client half-closes", async (t) => {
+test("a queued waiting-room poll is answered even if its body arrives late, another request follows it, and the client half-closes", async (t) => {
   const { log, ask, used } = await serve(t, 100);
   const buyers = await Promise.all(Array.from({ length: 20 }, () => used("/")));
   const last = (await used("/")).setNoDelay().pause();
@@ -111,7 +114,7 @@ test("a queued poll keeps its late body and a pipelined request, even after the 
   assert.deepEqual(log.slice(-2), ["/sales/late/queue", "/behind"]);
 });
 
-test("queued polls and live streams together still leave connections free for orders", async (t) => {
+test("queued waiting-room polls and live streams together still leave connections free for holds", async (t) => {
   const { connections, log, open, used } = await serve(t, 64);
   const streams = connections.max * liveLimits.connectionShare;
   for (let i = 0; i < streams; i++) open().write(get("/never"));

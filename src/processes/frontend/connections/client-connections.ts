@@ -1,14 +1,17 @@
 /**
- * Counts clients' connections and limits their number. At the limit, a new connection replaces an idle one. If none can
- * be closed, the new one is refused: its first request is answered with 503, so that the client knows that nothing was done.
- * Only a few are refused in this way at a time; any more are closed at once, as are those that would speak TLS.
+ * Counts client connections and limits their number. At the limit, a new connection replaces an idle one. If no
+ * connection can be closed, the new one is refused: its first request is answered with 503, so that the client knows
+ * that nothing was done. Only a few connections at a time may wait for this 503. Any further ones, and all refused TLS
+ * connections, are closed at once.
  */
 import type { Socket } from "node:net";
 import { httpLimits } from "../../../api/http/request/limits.ts";
 import { connectionLimitFor } from "../../../lib/net/connection-limit.ts";
 import { LruList, type LruNode } from "../cache/lru-list.ts";
 
-/** How many connections a front-end serves, given the process's limit on open files and connections. */
+/**
+ * Returns the maximum number of client connections that a front-end serves, given the process's limit on open files.
+ */
 export function servedConnectionsMax(openFilesMax: number | undefined): number {
   const reserved = httpLimits.reservedFiles + httpLimits.connectionsRefusedAtOnce;
   return connectionLimitFor(openFilesMax, reserved, httpLimits.connections);
@@ -16,7 +19,7 @@ export function servedConnectionsMax(openFilesMax: number | undefined): number {
 
 /** A served connection's entry in the LRU lists of idle connections. */
 export interface ConnectionSlot extends LruNode<ConnectionSlot> {
-  /** The accepted socket, below TLS. Undefined once the slot is freed. */
+  /** The accepted TCP socket, not its TLS wrapper. Undefined once the connection has closed or was evicted. */
   socket: Socket | undefined;
   /** Whether the connection is protected from early eviction. See `Peer.protectFromEviction`. */
   isProtected: boolean;
@@ -25,7 +28,10 @@ export interface ConnectionSlot extends LruNode<ConnectionSlot> {
   idleSinceMs: number;
 }
 
-/** The maximum number of remembered addresses of protected connections. The oldest address is forgotten first. */
+/**
+ * The maximum number of client IP addresses to remember as having had a protected connection. The oldest is forgotten
+ * first.
+ */
 const knownAddressesMax = 10_000;
 
 interface IdleSlots {
@@ -36,8 +42,8 @@ interface IdleSlots {
 export class ClientConnections {
   readonly max: number;
   /**
-   * When the current backlog began. `PollQueue` clears this once its polls, its handshakes and the kernel's accept
-   * queue are drained.
+   * When the current backlog of waiting-room polls and TLS handshakes began. `PollQueue` clears this once its own
+   * queues and the kernel's accept queue are empty.
    */
   backlogSinceMs: number | undefined;
   readonly #now: () => number;
@@ -50,10 +56,10 @@ export class ClientConnections {
   #evictions = 0;
   #refusals = 0;
   #warnedMs = Number.NEGATIVE_INFINITY;
-  /** Refused connections that wait for their 503. */
+  /** The number of refused connections that are still open so that they can receive their 503. */
   #pendingRefusals = 0;
 
-  /** `warn` is called when connections are refused, but not often. */
+  /** `warn` is called when connections are refused, at most once per `httpLimits.refusalWarningEveryMs`. */
   constructor(openFilesMax: number | undefined, now: () => number, warn: (message: string) => void) {
     this.max = servedConnectionsMax(openFilesMax);
     this.#now = now;
@@ -65,7 +71,7 @@ export class ClientConnections {
     return this.#open;
   }
 
-  /** Connections that were refused since the start. */
+  /** The number of connections refused since this process started. */
   get refusals(): number {
     return this.#refusals;
   }
@@ -75,17 +81,23 @@ export class ClientConnections {
     return this.#evictions;
   }
 
-  /** Whether connections are scarce, so that those that will not be reused soon should be closed after their replies. */
+  /**
+   * Whether the open connections are near their limit. If so, connections that will not be reused soon should be closed
+   * after their replies.
+   */
   get isCrowded(): boolean {
     return this.#open > this.max * httpLimits.crowdedShare;
   }
 
-  /** Whether so many connections are busy that soon none could be closed for a new one. */
+  /** Whether so many connections have a request in progress that soon none could be evicted for a new connection. */
   get areMostBusy(): boolean {
     return this.#open - this.#ordinary.count - this.#protected.count > this.max * httpLimits.busyShare;
   }
 
-  /** Counts a new connection until it closes. Returns `undefined` if it is refused; the socket may then be destroyed already. */
+  /**
+   * Registers a new connection until it closes. Returns `undefined` if the connection is refused, in which case the
+   * socket may already be destroyed.
+   */
   add(socket: Socket): ConnectionSlot | undefined {
     if (this.#open >= this.max && !this.#evict()) {
       this.#refuse(socket);
@@ -114,7 +126,10 @@ export class ClientConnections {
     if (known.add(address).size > knownAddressesMax) known.delete(known.values().next().value);
   }
 
-  /** Whether a connection from the same address was protected. Nothing else tells clients apart before a TLS handshake. */
+  /**
+   * Whether this client's IP address has had a connection that was protected from eviction. Before the TLS handshake,
+   * the address is the only way to recognise a client.
+   */
   isKnownAddress({ remoteAddress }: Socket): boolean {
     return this.#knownAddresses.has(remoteAddress);
   }
@@ -143,9 +158,9 @@ export class ClientConnections {
   }
 
   /**
-   * Closes an idle connection, if possible. Recently opened or used connections stay, because a request may be in
-   * transit. If many ordinary connections are idle, the oldest is closed anyway: otherwise a flood of silent clients
-   * could lock everybody out.
+   * Closes one idle connection to make room, and returns whether it could. Recently opened or used connections are
+   * spared, because a request may be in transit. But if many unprotected connections are idle, the oldest is closed
+   * anyway: otherwise a flood of silent clients could lock everybody out.
    */
   #evict(): boolean {
     const [ordinary, protectedSlot] = [this.#ordinary.list.oldest, this.#protected.list.oldest];

@@ -1,6 +1,4 @@
-/**
- * Web pages of other origins: the headers that browsers need to let them use the API and read its replies.
- */
+/** Tests the CORS headers that let web pages of other origins call the API and read its replies. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { shareWorld, under, worldFor } from "../testing/fake-world.test-support.ts";
@@ -9,7 +7,10 @@ const shop = "https://shop.example";
 const local = "http://localhost:5173";
 const fish = { name: "FishCo", quantity: 1 };
 
-/** The headers that the Fetch standard lets every page read, and those that no page can read. */
+/**
+ * Headers that need no entry in Access-Control-Expose-Headers: the Fetch standard lets every page read them, or no
+ * page.
+ */
 const headersNotToExpose =
   /^(cache-control|content-(type|length)|connection|keep-alive|date|vary|access-control-.*)$/;
 
@@ -33,7 +34,7 @@ const ask = (url: string, method: string, origin?: string, more: Record<string, 
 const preflight = (url: string, origin: string, method: string) =>
   ask(url, "OPTIONS", origin, { "access-control-request-method": method });
 
-describe("a front-end that allows two origins", () => {
+describe("a front-end that allows CORS requests from two origins", () => {
   const world = shareWorld({
     token: "sesame",
     allowedOrigins: [shop, local],
@@ -67,7 +68,7 @@ describe("a front-end that allows two origins", () => {
     }
   });
 
-  test("exposes the reply headers of a write to those origins, also for a retry", async () => {
+  test("exposes the idempotency headers of an order's reply to those origins, also for a replayed reply", async () => {
     for (const replayed of [null, "true"]) {
       const { headers } = await world.post("/orders", fish, { origin: shop, ...under("shared") });
       assert.equal(headers.get("access-control-allow-origin"), shop);
@@ -77,7 +78,7 @@ describe("a front-end that allows two origins", () => {
     }
   });
 
-  test("allows every call of the API in a preflight, and executes nothing", async () => {
+  test("accepts a preflight for every method and path of the API, without executing the request", async () => {
     const { length } = world.market.orders;
     const { paths } = (await (await fetch(`${world.url}/openapi.json`)).json()) as { paths: object };
     let allowed = 0;
@@ -96,14 +97,14 @@ describe("a front-end that allows two origins", () => {
     assert.equal(world.market.orders.length, length);
   });
 
-  test("refuses other pages in a preflight, and says how they can be allowed", async () => {
+  test("refuses a preflight from any other origin with 403, and mentions --allow-origin", async () => {
     const reply = await preflight(`${world.url}/orders`, "https://other.example", "POST");
     assert.deepEqual([reply.status, reply.headers.get("access-control-allow-origin")], [403, null]);
     assert.match(await reply.text(), /https:\/\/other\.example.*--allow-origin/);
   });
 });
 
-test("the origin * allows every page, with the same headers for all", async (t) => {
+test("allowing the origin * sends the same CORS headers to every origin, without Vary", async (t) => {
   const world = await worldFor(t, { allowedOrigins: ["*", shop], dialect: "asterix" });
   for (const path of ["/stocks/FishCo", "/stocks/nix", "/api/stocks/FishCo"]) {
     for (const origin of [shop, "null", undefined]) {

@@ -1,9 +1,9 @@
 /**
- * CORS (fetch.spec.whatwg.org, "CORS protocol"): lets web pages of the allowed origins use the API. With no allowed origin,
- * replies have no CORS headers.
+ * CORS (fetch.spec.whatwg.org, "CORS protocol"): lets web pages of the allowed origins use the API. If no origin is
+ * allowed, replies have no CORS headers.
  *
- * The headers are chosen before any handler runs, so every reply has them: cached replies, errors, and those in a
- * dialect. Credentials mode (cookies) is not allowed, because the API has no cookies.
+ * The headers are chosen before any handler runs, so every reply has them: cached replies, errors, and replies in the
+ * format of a published system (a dialect). Credentials mode (cookies) is not allowed, because the API has no cookies.
  */
 
 import type { HttpContext } from "../../../api/http/request/http-context.ts";
@@ -13,7 +13,7 @@ import { describeValue, problem } from "../../../api/http/request/problem.ts";
 /** The methods of the API and of all dialects. */
 const allowedMethods = "DELETE, GET, HEAD, PATCH, POST";
 
-/** `*` would not include Authorization. */
+/** The request headers are listed by name, because the wildcard `*` would not include Authorization. */
 const allowedRequestHeaders = "Authorization, Content-Type, Idempotency-Key, Order-Secret, X-Request-Id";
 
 /** Response headers that browsers hide from pages unless they are listed. */
@@ -43,7 +43,7 @@ export interface Preflight {
 }
 
 export interface Cors {
-  /** The headers of the reply, as names and values. */
+  /** Returns the CORS headers for the reply to this request, as name-value pairs. */
   headers(request: HttpContext["request"]): readonly (readonly [string, string])[];
   /** The preflight, if the request is one. The caller must answer it. */
   preflight(
@@ -55,7 +55,8 @@ export interface Cors {
 export function createCors(allowedOrigins: readonly string[]): Cors | undefined {
   if (allowedOrigins.length === 0) return undefined;
   const allowsAll = allowedOrigins.includes("*");
-  // `Vary` is sent even if the request has no Origin: a cache must not give that reply to a page.
+  // `Vary` is sent even if the request has no Origin header. Otherwise an HTTP cache could serve that reply, which has
+  // no CORS headers, to a cross-origin page.
   const vary = allowsAll ? [] : [["vary", "Origin"] as const];
   const headersAllowing = (origin: string) =>
     [

@@ -1,4 +1,7 @@
-/** A request that is answered without Node's HTTP server (http-connection.ts). */
+/**
+ * The context of a request on the fast path, which bypasses Node's HTTP server and writes the reply straight to the
+ * socket (http-connection.ts).
+ */
 
 import { STATUS_CODES } from "node:http";
 import type { LoggedRequest } from "../../../api/http/request/access-log.ts";
@@ -49,7 +52,7 @@ export class DirectHttpContext implements BufferedHttpContext {
     this.startedMs = now();
   }
 
-  /** Direct requests are always admitted, because their replies are short. */
+  /** Always true: replies on the fast path are short, so they need no admission control. */
   admits(): boolean {
     return true;
   }

@@ -7,21 +7,23 @@ import { raw, until } from "../testing/fake-world.test-support.ts";
 import { listenerFor, type TestListener } from "../testing/listener.test-support.ts";
 import type { AnswerDirectly, RequestHandler } from "./http-connection.ts";
 
-/** Each request's URL and who answered it. */
+/**
+ * A running test server. `log` records each request's URL, and whether it was answered directly or by Node's server.
+ */
 interface Served {
   readonly server: TestListener;
   readonly port: number;
   readonly log: string[];
-  /** Sends the reply to the request that waits. */
+  /** Sends the delayed reply to the latest request whose URL ends in `/later`. */
   answer: (() => void) | undefined;
 }
 
-/** This is more than the kernel buffers for a client that does not read. */
+/** A reply body larger than the kernel can buffer for a client that does not read. */
 const largeText = "x".repeat(32 * 1024 * 1024);
 
 /**
- * Requests under `/direct` are answered directly. Those that end in `/later` wait for `answer`, and one that begins
- * with `/last` closes its connection.
+ * Starts a test server. It answers URLs under `/direct` on the fast path, without Node's HTTP server. A URL that ends
+ * in `/later` waits until the test calls `answer`, and one that begins with `/last` closes its connection.
  */
 async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2]): Promise<Served> {
   const replyTo = (url: string, reply: (padding: string) => void): void => {
@@ -53,13 +55,13 @@ async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2])
 
 interface Client {
   readonly socket: Socket;
-  /** Everything that was received. */
+  /** Returns all text received on this connection so far. */
   text(): string;
-  /** Resolves when the last reply's body has come. */
+  /** Resolves when the received text ends with this reply body. */
   received(body: string): Promise<void>;
 }
 
-/** A client whose first request was answered. */
+/** Connects a client, sends a first request, and waits for its reply. */
 async function connected({ port }: Served, first = "/first"): Promise<Client> {
   const socket = connect({ port, host: "127.0.0.1", allowHalfOpen: true });
   let text = "";
@@ -76,7 +78,7 @@ const get = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
 const post = (url: string, body: string, fields = ""): string =>
   `POST ${url} HTTP/1.1\r\nHost: a\r\n${fields}Content-Length: ${body.length}\r\n\r\n${body}`;
 
-test("complete simple requests are answered directly, and other requests on the connection by Node's server", async (t) => {
+test("simple, complete requests are answered on the fast path, and other requests on the same connection by Node's HTTP server", async (t) => {
   const served = await serve(t);
   const { socket, received } = await connected(served);
   for (const [request, reply] of [
@@ -92,7 +94,7 @@ test("complete simple requests are answered directly, and other requests on the 
   }
 });
 
-test("a request that arrives in pieces goes to Node, and the next one is answered directly again", async (t) => {
+test("a request whose body arrives in pieces goes to Node's HTTP server, and the next request takes the fast path again", async (t) => {
   const served = await serve(t);
   const { socket, received } = await connected(served);
   const request = post("/direct/pieces", "x".repeat(100_000));
@@ -173,7 +175,7 @@ test("a client that pipelines requests and half-closes gets all replies before t
   }
 });
 
-test("a reply that is pending keeps its connection open when the server closes idle ones", async (t) => {
+test("draining the server closes idle connections, but not one that is waiting for a reply", async (t) => {
   const served = await serve(t);
   const [waiting, idle] = [await connected(served), await connected(served)];
   waiting.socket.write(get("/direct/later"));
@@ -185,7 +187,7 @@ test("a reply that is pending keeps its connection open when the server closes i
   await waiting.received("direct/direct/later.");
 });
 
-test("a reply that its client has not read yet is not cut off when the server closes idle connections", async (t) => {
+test("draining the server does not cut off a large reply that the client has not read yet", async (t) => {
   const served = await serve(t);
   const [reading, idle] = [await connected(served), await connected(served)];
   reading.socket.pause();
@@ -200,7 +202,7 @@ test("a reply that its client has not read yet is not cut off when the server cl
   assert.ok(reading.text().endsWith(`${largeText}direct/direct/large.`));
 });
 
-test("a reply to a client that is gone is dropped", async (t) => {
+test("sending a reply after the client has reset the connection does not throw", async (t) => {
   const served = await serve(t);
   const { socket } = await connected(served);
   socket.write(get("/direct/later"));
@@ -210,7 +212,7 @@ test("a reply to a client that is gone is dropped", async (t) => {
   served.answer?.();
 });
 
-test("a direct request behind one that Node has not answered yet is answered after it", async (t) => {
+test("a fast-path request that is pipelined behind a slow request in Node's HTTP server is answered after that request", async (t) => {
   const served = await serve(t);
   const { socket, text, received } = await connected(served);
   socket.write(get("/later"));
@@ -247,7 +249,7 @@ test("a request that arrives while the server drains is answered, and then its c
 });
 
 longTest(
-  "the server stops reading from a client that reads no replies, and delivers them all when it reads again",
+  "the server stops reading from a client that does not read its replies, and delivers every reply once the client reads again",
   async (t) => {
     const served = await serve(t);
     const { socket, text } = await connected(served);
@@ -270,7 +272,7 @@ for (const [what, begun, limitMs] of [
   ["head", "GET /direct HTTP/1.1\r\nX: ", shortTimeouts.headersTimeoutMs],
   ["body", post("/direct", "x".repeat(100_000)).slice(0, 100), shortTimeouts.requestTimeoutMs],
 ] as const) {
-  test(`a ${what} that trickles in is refused with 408, after the replies to earlier requests`, async (t) => {
+  test(`a request whose ${what} arrives too slowly is refused with 408, after the replies to earlier requests`, async (t) => {
     const served = await serve(t, shortTimeouts);
     const { socket, text } = await connected(served);
     socket.write(get("/later"));
@@ -286,7 +288,7 @@ for (const [what, begun, limitMs] of [
   });
 }
 
-test("the limits for receiving a request apply neither to idle connections nor to slow replies", async (t) => {
+test("the timeouts for receiving a request do not close idle connections or connections that wait for a slow reply", async (t) => {
   const served = await serve(t, shortTimeouts);
   const [idle, waiting] = [await connected(served), await connected(served)];
   idle.socket.write("\r\n");
@@ -300,7 +302,7 @@ test("the limits for receiving a request apply neither to idle connections nor t
   }
 });
 
-test("a silent connection is closed, whether it is idle or waits for a reply", async (t) => {
+test("a connection without traffic is closed on timeout, whether it is idle or waits for a reply", async (t) => {
   const served = await serve(t, { keepAliveMs: 1, connectionTimeoutMs: 500 });
   const [idle, waiting] = [await connected(served), await connected(served)];
   idle.socket.write(get("/direct/11"));
@@ -309,7 +311,7 @@ test("a silent connection is closed, whether it is idle or waits for a reply", a
   assert.ok(idle.text().endsWith("direct/direct/11.") && waiting.text().endsWith("node/first."));
 });
 
-test("a direct reply may take longer than the keep-alive timeout, which restarts afterwards", async (t) => {
+test("a fast-path reply may take longer than the keep-alive timeout, and the timeout restarts after the reply", async (t) => {
   const served = await serve(t, { keepAliveMs: 1 });
   const waiting = await connected(served, "/direct/first");
   waiting.socket.write(get("/direct/later"));
@@ -320,7 +322,7 @@ test("a direct reply may take longer than the keep-alive timeout, which restarts
   await once(waiting.socket, "end");
 });
 
-test("a connection over the limit is refused, and a new one is accepted once another closes", async (t) => {
+test("a connection beyond the connection limit gets 503, and a new one is accepted once another closes", async (t) => {
   const served = await serve(t, { connections: 1 });
   const { socket } = await connected(served);
   const refusal = await raw(served.port, get("/direct/12") + get("/other"));
@@ -332,7 +334,7 @@ test("a connection over the limit is refused, and a new one is accepted once ano
 });
 
 for (const first of ["/first", "/direct/first"]) {
-  test(`after ${first}, a direct request that asks to close is the connection's last`, async (t) => {
+  test(`after a request for ${first}, a fast-path request with Connection: close is the last one that the connection executes`, async (t) => {
     const served = await serve(t);
     const { socket, text } = await connected(served, first);
     socket.write(post("/direct/later", "", "Connection: close\r\n"));
@@ -346,7 +348,7 @@ for (const first of ["/first", "/direct/first"]) {
   });
 }
 
-test("a connection that never reached Node's server closes when the client closes, on timeout, and on drain", async (t) => {
+test("a connection that only used the fast path is closed when the client closes it, on timeout, and when the server drains", async (t) => {
   const [served, impatient] = [
     await serve(t, shortTimeouts),
     await serve(t, { ...shortTimeouts, keepAliveMs: 1 }),

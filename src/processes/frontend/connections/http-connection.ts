@@ -1,7 +1,7 @@
 /**
- * One client's connection, from its first byte to its close. It owns the socket, and decides who gets what the client
- * sends: a simple request on an idle connection is offered to `answerDirectly`, and everything else goes to Node's
- * HTTP server through a stream. See docs/design/connections.md.
+ * One client's connection, from its first byte to its close. This class owns the socket, and routes each request. A
+ * simple request on an idle connection is offered to `answerDirectly`, a fast path that bypasses Node's HTTP server.
+ * Everything else goes to Node's HTTP server through a stream. See docs/design/connections.md.
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -15,24 +15,30 @@ import { isPoll, type PollQueue } from "./poll-queue.ts";
 import { type RequestHead, readRequestHead } from "./request-head.ts";
 import { createSocketStream } from "./socket-stream.ts";
 
-/** Sends a whole reply. `head` is the status line and header lines, except those about the date and the connection. */
+/**
+ * Sends a whole reply. `head` is the status line and the header lines, without Date, Connection and Keep-Alive, which
+ * this function adds.
+ */
 export type SendReply = (head: string, body: string, encoding: "latin1" | "utf8") => void;
 
 /**
- * Answers a request with exactly one call of `send`, now or later, and returns true. Or does nothing and returns
- * false: then Node's server gets the request.
+ * The fast path, which bypasses Node's HTTP server. Either returns true and calls `send` exactly once, now or later; or
+ * does nothing and returns false, so that Node's server handles the request.
  */
 export type AnswerDirectly = (head: RequestHead, body: Buffer, send: SendReply, peer: Peer) => boolean;
 
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
 export interface ConnectionHost {
-  /** If this is undefined, Node's server handles every request. */
+  /** The fast path for simple requests. If undefined, Node's HTTP server handles every request. */
   readonly answerDirectly: AnswerDirectly | undefined;
-  /** Gives the stream to Node's server. Called once, for the first request that is not answered directly. */
+  /**
+   * Connects the stream to Node's HTTP server. Called once per connection, for the first request that does not take the
+   * fast path.
+   */
   attach(stream: Duplex): void;
   readonly connections: ClientConnections;
-  /** The connection's slot, or `undefined` if the connection exceeds the connection limit. */
+  /** The connection's entry in `connections`, or `undefined` if the connection exceeds the connection limit. */
   readonly slot: ConnectionSlot | undefined;
   readonly polls: PollQueue;
   /** How long an idle connection stays open. */
@@ -68,17 +74,23 @@ export class HttpConnection implements Peer {
   /** The stream that Node's server uses in place of the socket. It is created on first use. */
   #stream: Duplex | undefined;
   #state: State = { kind: "open" };
-  /** The request whose direct reply is pending, or the poll that waits for its turn. */
+  /** The fast-path request that has not been answered yet. This may be a waiting-room poll that is still queued. */
   #directRequest: RequestHead | undefined;
-  /** Whether the pending direct reply ends the connection, although its client has not asked for that. */
+  /** Whether the server has decided to close the connection after the pending fast-path reply. */
   #closesAfterDirectReply = false;
-  /** Replies of Node's server that are not completely written, in order. */
+  /** The responses of Node's HTTP server that are not completely written yet, in request order. */
   readonly #replies: ServerResponse[] = [];
-  /** Bytes of the current request that are still to come. Negative once the boundaries of requests are unknown. */
+  /**
+   * How many bytes of the current request have not arrived yet. Negative once this class no longer knows where requests
+   * begin, which disables the fast path.
+   */
   #missingBytes = 0;
   /** When the incomplete request head began to arrive. For the first request, this is when the connection opened. */
   #headStartedMs: number | undefined;
-  /** The latest request of Node's server, and when its head began. Read it through `#incompleteRequest`. */
+  /**
+   * The latest request that Node's HTTP server has parsed, and when its head began to arrive. Read it through
+   * `#incompleteRequest`.
+   */
   #latestRequest: { readonly request: IncomingMessage; readonly startedMs: number } | undefined;
 
   constructor(socket: Socket, host: ConnectionHost) {
@@ -87,7 +99,8 @@ export class HttpConnection implements Peer {
     this.#headStartedMs = host.now();
     socket.on("error", () => this.destroy());
     socket.on("timeout", () => {
-      // A direct reply may take longer than keep-alive lasts. It has a deadline of its own, and restarts this timer.
+      // Keep the connection while a fast-path reply is pending. That request has its own deadline, and writing the
+      // reply restarts this timer.
       if (this.#directRequest === undefined) this.destroy();
     });
     // Like Node's server, wait a second longer than the advertised timeout, so that clients close first.
@@ -137,7 +150,10 @@ export class HttpConnection implements Peer {
     this.#state = { kind: "closing" };
   }
 
-  /** Whether a head, or a whole request, has been arriving for longer than its limit. */
+  /**
+   * Whether the request head has been arriving for longer than `headMs`, or the whole request for longer than
+   * `requestMs`.
+   */
   isOverdue(headMs: number, requestMs: number): boolean {
     const nowMs = this.#host.now();
     const startedMs = this.#incompleteRequest?.startedMs ?? nowMs;
@@ -145,8 +161,8 @@ export class HttpConnection implements Peer {
   }
 
   /**
-   * Passes a request of Node's server to `answer`, unless the connection's last request came before it. `answer`
-   * makes this request the last by setting the header `Connection: close` before it returns.
+   * Passes a request that Node's HTTP server has parsed to the handler `answer`, unless the connection is already
+   * closing. To close the connection after this request, the handler must set `Connection: close` before it returns.
    */
   serve(request: IncomingMessage, response: ServerResponse, answer: RequestHandler): void {
     if (this.#state.kind !== "open" || this.#stream?.writableEnded) {
@@ -163,8 +179,9 @@ export class HttpConnection implements Peer {
   }
 
   /**
-   * Ends the connection with the reply to a request that could not be read. Replies to earlier requests go first:
-   * a client would take an early "malformed" for the answer to an order that is being placed.
+   * Sends an error reply for a request that could not be read, and closes the connection. Replies to earlier requests
+   * are sent first. Otherwise a client could mistake the error for the answer to an earlier order, which is in fact
+   * being placed.
    */
   reject(reply: string): void {
     if (this.#discardsInput) return;
@@ -177,7 +194,10 @@ export class HttpConnection implements Peer {
     return this.#state.kind === "rejected" || this.#state.kind === "ended";
   }
 
-  /** The request whose body is still arriving. A complete one is dropped, so that an idle connection holds no body. */
+  /**
+   * The request whose body is still arriving, if any. A complete request is forgotten here, so that an idle connection
+   * does not keep its body in memory.
+   */
   get #incompleteRequest(): { readonly startedMs: number } | undefined {
     if (this.#latestRequest?.request.complete) this.#latestRequest = undefined;
     return this.#latestRequest;
@@ -191,7 +211,8 @@ export class HttpConnection implements Peer {
   #received(chunk: Buffer): void {
     if (this.#discardsInput) return;
     if (this.#directRequest !== undefined) {
-      // Node's server does not know of the pending direct reply, and would answer this request before it.
+      // Hold this request back. Node's server does not know of the pending fast-path reply, and would answer out of
+      // order.
       this.#socket.pause().unshift(chunk);
       return;
     }
@@ -211,7 +232,10 @@ export class HttpConnection implements Peer {
     else connections.markBusy(slot);
   }
 
-  /** `chunk` begins a request. Returns false if the caller must pass it on to Node's server. */
+  /**
+   * Offers the request that begins with `chunk` to the fast path. Returns false if the caller must pass the chunk on to
+   * Node's server.
+   */
   #tryDirectAnswer(chunk: Buffer): boolean {
     const head = this.#host.answerDirectly && readRequestHead(chunk);
     this.#missingBytes = head === undefined ? -1 : head.headBytes + head.bodyBytes - chunk.length;
@@ -225,7 +249,7 @@ export class HttpConnection implements Peer {
     return true;
   }
 
-  /** Answers directly if that is possible, and otherwise through Node's server. */
+  /** Answers the request on the fast path if possible, and otherwise passes it to Node's server. */
   #answer(head: RequestHead, chunk: Buffer, send: SendReply): void {
     if (this.#socket.destroyed) return;
     const body = chunk.subarray(head.headBytes);
@@ -276,8 +300,9 @@ export class HttpConnection implements Peer {
   };
 
   /**
-   * Once all complete requests are answered, sends the rejection, or tells Node's server that the client has closed
-   * its sending side. Node would close the connection as soon as it heard of that, and drop the remaining replies.
+   * Finishes a connection that was rejected or half-closed, once all its complete requests are answered: sends the
+   * error reply, or tells Node's server that the client has closed its sending side. If told earlier, Node would close
+   * the connection at once and drop the remaining replies.
    */
   #finishIfAnswered(): void {
     const state = this.#state;
@@ -291,15 +316,17 @@ export class HttpConnection implements Peer {
   }
 
   /**
-   * Closing a socket while its client still writes resets the connection, and that may destroy replies which the
-   * client has not read. So such a socket closes its sending side first, and lingers (RFC 9112, section 9.6).
+   * Closes the connection. Closing a socket while its client still writes causes a TCP reset, which may destroy replies
+   * that the client has not read. So in that case only the sending side is closed first, and the socket lingers (RFC
+   * 9112, section 9.6).
    */
   #end(): void {
     const socket = this.#socket;
     const lingers = this.#state.kind === "rejected" || this.#incompleteRequest !== undefined;
     this.#state = { kind: "ended" };
     if (!lingers) {
-      // Skip the half-close to save a system call: in a crowded sale, most polls end their connections.
+      // Skip the half-close to save a system call. This matters in a crowded sale, where the server closes the
+      // connection after most waiting-room polls.
       if (this.#closesAfterDirectReply && socket.writableLength === 0) socket.destroy();
       else socket.destroySoon();
       return;

@@ -1,6 +1,7 @@
 /**
- * Accepts clients' connections, enforces their timeouts, and closes them when the front-end stops. Node's HTTP
- * server does not listen: it parses requests and writes replies on the streams that it is given.
+ * Accepts client connections, enforces their timeouts, and closes them when the front-end stops. Node's HTTP server
+ * does not listen on the port itself: it only parses requests and writes replies on the streams that this module gives
+ * it.
  */
 import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
@@ -20,13 +21,16 @@ export interface HttpListener {
   /** Takes over a client's connection that another process accepted. */
   adopt(socket: Socket): void;
   /**
-   * While this is off, each connection is closed after its next reply. Idle ones stay open, because their clients may be
-   * sending a request just now.
+   * Turns keep-alive on or off. While it is off, each connection is closed after its next reply. Idle connections stay
+   * open, because their clients may be sending a request just now.
    */
   setKeepAlive(on: boolean): void;
   /** The number of connections with a request in progress. */
   requests(): number;
-  /** Accepts no more connections and closes idle ones. Every further request is its connection's last. */
+  /**
+   * Stops accepting connections and closes the idle ones. Each remaining connection is closed after the next request
+   * that arrives on it.
+   */
   drain(): void;
   /** Closes all connections, and resolves when the port is closed. Call it after `drain`. */
   close(): Promise<void>;
@@ -40,9 +44,11 @@ export interface ListenerOptions {
   /** The keep-alive timeout, which must be a multiple of 1,000 ms. The default comes from `httpLimits`. */
   readonly keepAliveMs?: number | undefined;
   readonly answer: RequestHandler;
-  /** If this is undefined, `answer` handles every request. */
+  /**
+   * The fast path for simple requests, which bypasses Node's HTTP server. If undefined, `answer` handles every request.
+   */
   readonly answerDirectly: AnswerDirectly | undefined;
-  /** Answers a request with this problem, and does not execute it. */
+  /** Sends the error `why` as the reply to a request, without executing the request. */
   refuse(request: IncomingMessage, response: ServerResponse, why: Problem): void;
   now(): number;
 }
@@ -61,7 +67,10 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const { connections, answer, answerDirectly, refuse, now, keepAliveMs = httpLimits.keepAliveMs } = options;
   const { headersTimeoutMs, requestTimeoutMs } = httpLimits;
   const open = new Set<HttpConnection>();
-  /** The connections attached to Node's server, keyed by stream. A connection over the limit is attached, but not served. */
+  /**
+   * The connections attached to Node's HTTP server, keyed by stream. `isServed` is false for a connection beyond the
+   * connection limit, which only gets a 503.
+   */
   const attached = new Map<Duplex, { readonly connection: HttpConnection; readonly isServed: boolean }>();
   const polls = new PollQueue(now, connections);
   let draining = false;
@@ -80,7 +89,8 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const http = createHttpServer({
     maxHeaderSize: httpLimits.headerBytes,
     keepAliveTimeout: keepAliveMs,
-    // Node would refuse a request without a Host header itself, without an explanation. The same holds for the events below.
+    // Node would refuse a request without a Host header with a bare 400, so the front-end does that itself, with an
+    // explanation. The event listeners below replace Node's bare error replies in the same way.
     requireHostHeader: false,
   });
   http.setTimeout(httpLimits.connectionTimeoutMs);
@@ -118,7 +128,8 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const startTls = (tls: TlsHandshakes, socket: Socket, slot: ConnectionSlot): void => {
     const begin = tls.prepare(socket, (secured) => startHttp(secured, slot));
     if (connections.isKnownAddress(socket)) return begin();
-    // This client waits for the front-end, so it is not idle.
+    // While its handshake is queued, the client is waiting for the front-end, so its connection must not be evicted as
+    // idle.
     connections.markBusy(slot);
     return polls.addHandshake(() => {
       connections.markIdle(slot);
@@ -138,7 +149,8 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const server = createServer(accept);
   const closed = new Promise((resolve) => server.once("close", resolve));
   const port = await listen(server, options.address);
-  // Node's server checks its own `headersTimeout` and `requestTimeout` only while it listens.
+  // Enforce the request timeouts here: Node's server checks its own `headersTimeout` and `requestTimeout` only if it
+  // listens on a port itself.
   const timer = setInterval(() => {
     for (const connection of open)
       if (connection.isOverdue(headersTimeoutMs, requestTimeoutMs)) connection.reject(timeoutReply);
@@ -165,7 +177,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   };
 }
 
-/** Resolves with the port. */
+/** Starts listening on the address, and resolves with the bound port. */
 async function listen(server: Server, { host, port }: Address): Promise<number> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   // The error listener stays registered, so that later accept errors, such as a lack of file descriptors, are ignored.

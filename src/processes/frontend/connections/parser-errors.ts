@@ -1,6 +1,6 @@
 /**
- * Replies to requests that reach no handler: Node's parser rejected them, they came too slowly, or they asked for a
- * tunnel. Each is the text of a whole reply, and the last on its connection.
+ * Error replies to requests that reach no handler: Node's parser rejected them, they arrived too slowly, or they used
+ * CONNECT. Each reply is a complete raw HTTP response that closes its connection.
  */
 
 import { cacheControl, jsonType } from "../../../api/http/request/http-context.ts";

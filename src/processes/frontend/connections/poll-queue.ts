@@ -1,27 +1,41 @@
 /**
- * Gives the lowest priority to the polls of waiting buyers, and to the TLS handshakes of unknown clients. These are
- * served in a short slice at the end of a turn of the event loop, so the turns stay short however many wait.
+ * Gives the lowest priority to the polls of buyers in a waiting room, and to the TLS handshakes of unknown clients.
+ * They are served in a short time slice at the end of each turn of the event loop, so turns stay short however many are
+ * queued.
  *
- * Node takes one connection from the kernel's accept queue in each turn, and that queue has no priorities. Slices are therefore
- * put off while connections arrive: the crowd then waits here, where a checkout can overtake it.
+ * Node takes one connection from the kernel's accept queue in each turn, and that queue has no priorities. So time
+ * slices are postponed while connections keep arriving. The polls then wait in this queue instead of the kernel's, and
+ * a checkout request can overtake them.
  */
 import type { ClientConnections } from "./client-connections.ts";
 import type { RequestHead } from "./request-head.ts";
 
-/** A time slice for polls lasts half as long as the other work since the last slice, within these bounds. So polls cannot starve. */
+/**
+ * Bounds on the length of a time slice for waiting-room polls. Within them, a slice lasts half as long as the other
+ * work since the previous slice, so polls cannot starve.
+ */
 const sliceMs = { min: 1, minWhileAccepting: 0.25, max: 10 } as const;
 /** New connections postpone a time slice for at most this many turns of the event loop. */
 const postponedTurnsMax = 32;
-/** While this share of all possible connections waits here, further ones are left to wait in the kernel. */
+/**
+ * Once this fraction of the connection limit is queued here, the queue stops giving way to new connections, which then
+ * wait in the kernel's accept queue.
+ */
 const waitingShare = 1 / 4;
 
-/** Whether the request goes to a sale's queue. CORS preflights count too. */
+/**
+ * Whether this is a buyer's poll of a sale's waiting room, judged by the URL alone. CORS preflights to that URL count
+ * too.
+ */
 export const isPoll = ({ url }: RequestHead): boolean => url.endsWith("/queue") && url.includes("/sales/");
 
 type Task = () => void;
 
 class TaskQueue {
-  /** The oldest task is the last of `#older`, or else the first of `#newer`. */
+  /**
+   * A FIFO queue made of two stacks. The oldest task is the last element of `#older`, or the first of `#newer` if
+   * `#older` is empty.
+   */
   #older: Task[] = [];
   #newer: Task[] = [];
 
@@ -43,14 +57,16 @@ export class PollQueue {
   readonly #now: () => number;
   readonly #connections: ClientConnections;
   readonly #waitingMax: number;
-  /** A connection has at most one poll here, which bounds their number. */
+  /**
+   * The waiting-room polls that have not been answered yet. Each connection has at most one, which bounds the queue.
+   */
   readonly #polls = new TaskQueue();
   readonly #handshakes = new TaskQueue();
-  /** The replies of the running slice. Undefined between slices. */
+  /** The socket writes collected during the running time slice, to be made when it ends. Undefined between slices. */
   #writes: Task[] | undefined;
-  /** When the next slice was scheduled. Undefined while the queue is empty. */
+  /** When the next time slice was scheduled. Undefined while the queue is empty. */
   #scheduledMs: number | undefined;
-  /** Whether a connection has arrived in this turn. */
+  /** Whether a new connection was accepted in this turn of the event loop. */
   #hasAccepted = false;
   #postponedTurns = 0;
 
@@ -66,7 +82,8 @@ export class PollQueue {
 
   add(answer: Task): void {
     this.#polls.add(answer);
-    // Queued connections cannot be evicted, and live streams may occupy most of the other connections.
+    // If most connections are busy, answer a poll now. A connection with a queued poll cannot be evicted, and live
+    // streams may occupy most of the others.
     if (this.#connections.areMostBusy) this.#polls.runOldest();
     this.#schedule();
   }
@@ -79,7 +96,10 @@ export class PollQueue {
     this.#schedule();
   }
 
-  /** Calls `write` after the running slice, or at once. Polls and system calls are both faster if they do not alternate. */
+  /**
+   * Calls `write` when the running time slice ends, or at once if none is running. Handling all polls first and writing
+   * afterwards is faster than alternating.
+   */
   reply(write: Task): void {
     if (this.#writes === undefined) write();
     else this.#writes.push(write);

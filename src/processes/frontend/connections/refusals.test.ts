@@ -1,4 +1,4 @@
-/** Every error in a request is reported in the same form, and never as a failure of the front-end. */
+/** Tests that a front-end reports every bad request in the same JSON error format, and never as a server error. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
@@ -93,17 +93,17 @@ test("bad requests are refused with a status, a reason and an explanation", asyn
   }
 });
 
-test("pages of other sites cannot change anything through a visitor's browser", async () => {
+test("a POST without a JSON content type is refused if it comes from a web page of another origin", async () => {
   const { host } = new URL(world.url);
   const cancel = async (headers: Record<string, string>): Promise<number> =>
     (await world.get("/orders/999/cancel", { method: "POST", headers })).status;
   for (const origin of ["http://evil.example", "null"]) assert.equal(await cancel({ origin }), 415);
-  // There is no such order, which shows that the request was read.
+  // 404 (no such order) shows that the request passed the origin check.
   for (const origin of [`http://${host}`, `https://${host}`]) assert.equal(await cancel({ origin }), 404);
   assert.equal(await cancel({}), 404);
 });
 
-test("the error for an unknown name quotes that name, even a long one", async () => {
+test("the error for an unknown item quotes the item's name in full, even a long one", async () => {
   const name = "The Art of Surviving Graduate School, in Three Volumes";
   const answer = await world.get(`/stocks/${encodeURIComponent(name)}`);
   assert.equal(answer.body.error?.message, `There is no item "${name}".`);
@@ -112,7 +112,7 @@ test("the error for an unknown name quotes that name, even a long one", async ()
 const rawOrderRequest = `POST /orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${order.length}\r\n\r\n${order}`;
 const rawLastRequest = "GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
 
-/** The reply to a client that has closed its sending side. */
+/** Sends these bytes, closes the sending side of the connection, and returns everything that the server replies. */
 async function replyAfterHalfClose(bytes: string): Promise<string> {
   const socket = connect({ port: world.port, host: "127.0.0.1", allowHalfOpen: true });
   socket.end(bytes);
@@ -142,7 +142,7 @@ const rejected: readonly (readonly [what: string, request: string, fate: string]
   ["a request without a Host", "GET /stocks/FishCo HTTP/1.1\r\n\r\n", "400 malformed"],
 ];
 for (const [what, request, fate] of rejected) {
-  test(`${what} is refused in the usual form, after the replies to the orders that came before it`, async () => {
+  test(`${what} is refused with a JSON error, after the replies to the orders pipelined before it`, async () => {
     const [status, reason] = fate.split(" ");
     const before = world.market.orders.length;
     const answer = await raw(world.port, rawOrderRequest + rawOrderRequest + request);
@@ -164,7 +164,7 @@ test("an unsupported Expect header or a missing content type is refused, and the
   assert.match(answer, /{"error":{"code":417,"reason":"expectation-failed"/);
 });
 
-test("a client of HTTP/1.0, or one that closes its sending side after an order, gets its reply", async () => {
+test("an HTTP/1.0 client gets its reply, and so does a client that half-closes after sending orders", async () => {
   assert.match(await raw(world.port, "GET /stocks/FishCo HTTP/1.0\r\n\r\n"), /^HTTP\/1.1 200 /);
   assert.equal(statusesOf(await replyAfterHalfClose(rawOrderRequest + rawOrderRequest)), "200 200");
   assert.equal(
@@ -179,7 +179,7 @@ for (const [what, head, status] of [
   ["expects too much", "POST /orders HTTP/1.1\r\nHost: a\r\nConnection: close\r\nExpect: more", "417"],
   ["is of HTTP/1.0", "POST /nowhere HTTP/1.0", "404"],
 ]) {
-  test(`a request that ${what}, and is refused before its body, does not reset the connection`, async () => {
+  test(`refusing a request that ${what} before its body has arrived does not reset the connection`, async () => {
     const piece = "x".repeat(100_000);
     const socket = connect({ port: world.port, host: "127.0.0.1", allowHalfOpen: true });
     let answer = "";
@@ -187,7 +187,7 @@ for (const [what, head, status] of [
     socket.write(`${rawOrderRequest}${head}\r\nContent-Length: ${40 * piece.length}\r\n\r\n`);
     await once(socket, "end");
     assert.equal(statusesOf(answer), `200 ${status}`);
-    // Rejects if the server has reset the connection.
+    // Send the body now. This throws if the server has reset the connection.
     await pipeline(Array(40).fill(piece), socket);
   });
 }
@@ -197,7 +197,7 @@ for (const [what, head] of [
   ["a long body", "POST /orders HTTP/1.1\r\nContent-Length: 1000000\r\n\r\n"],
   ["bad chunks", "POST /orders HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n"],
 ] as const) {
-  test(`a client that goes on writing ${what} after a refusal is disconnected, but not at once`, async () => {
+  test(`a client that keeps sending ${what} after a refusal is disconnected after a grace period`, async () => {
     const socket = connect({ port: world.port, host: "127.0.0.1", allowHalfOpen: true });
     socket.on("error", () => undefined).resume();
     const startedMs = performance.now();
@@ -209,7 +209,7 @@ for (const [what, head] of [
   });
 }
 
-test("a body may arrive in pieces", async () => {
+test("an order whose body arrives in several TCP writes is accepted", async () => {
   const socket = connect(world.port, "127.0.0.1");
   const request = rawOrderRequest.replace("Host: a", "Host: a\r\nConnection: close");
   for (const piece of [request.slice(0, -30), request.slice(-30, -20), request.slice(-20)])

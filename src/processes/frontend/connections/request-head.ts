@@ -1,23 +1,29 @@
 /**
- * Reads the head of a request from the text that a client sent, for http-connection.ts. It recognises less than
- * Node's parser, and nothing that the two could understand differently. What it does not recognise is no error:
- * then Node's parser decides.
+ * A fast parser of HTTP request heads, for the fast path in http-connection.ts. It accepts only a subset of what Node's
+ * parser accepts, and nothing that the two could interpret differently. An unrecognised head is not an error: it is
+ * passed on to Node's parser.
  */
 
 import { requestIdHeader, usableRequestId } from "../../../api/http/request/request-id.ts";
 
-/** What follows the request line. */
+/** The parsed header fields of a request. */
 interface HeaderFields {
   /** Names and values alternate, as in Node's `rawHeaders`. */
   readonly rawHeaders: readonly string[];
   readonly bodyBytes: number;
   /** The request's `X-Request-Id`, if it is valid. */
   readonly requestId: string | undefined;
-  /** Whether the same headers are likely to recur. False with an idempotency key, a request id or a buyer's token. */
+  /**
+   * Whether later requests are likely to have identical headers, which makes the parsed result worth caching. False if
+   * there is an idempotency key, a request id or a buyer's token.
+   */
   readonly isLikelyToRecur: boolean;
   /** Whether the request has `Connection: close`. */
   readonly closesConnection: boolean;
-  /** Whether the head has exactly one Host, and no other header about the connection or the transfer except keep-alive. */
+  /**
+   * Whether the request is simple enough for the fast path: it has exactly one Host header, and no Connection option
+   * other than keep-alive or close.
+   */
   readonly isPlain: boolean;
 }
 
@@ -33,13 +39,16 @@ const headBytesMax = 2_048;
 
 const requestLinePattern = /^([A-Z]+) ([\x21-\x7e]+) HTTP\/1\.1$/;
 /**
- * The pattern lets a value start only after all leading whitespace. Otherwise backtracking over many spaces would take
- * quadratic time.
+ * Matches a block of header lines. A value may start only after all leading whitespace; otherwise backtracking over
+ * many spaces would take quadratic time.
  */
 const fieldLinesPattern = /^(?:[!#$%&'*+.^_`|~0-9A-Za-z-]+:[ \t]*(?![ \t])[\x20-\x7e]*(?:\r\n|$))+$/;
 const contentLengthPattern = /^[0-9]{1,9}$/;
 
-/** With one of these headers, the body may not end where `Content-Length` says, or the connection may change its protocol. */
+/**
+ * Requests with one of these headers are left to Node's parser: the body may not end where `Content-Length` says, or
+ * the connection may change its protocol.
+ */
 const unsupportedHeaders: readonly string[] = ["transfer-encoding", "expect", "upgrade", "trailer"];
 
 /**
@@ -115,7 +124,7 @@ export function readRequestHead(chunk: Buffer): RequestHead | undefined {
   const text = chunk.toString("latin1", 0, Math.min(chunk.length, headBytesMax));
   const end = text.indexOf("\r\n\r\n");
   if (end === -1) return undefined;
-  // Caching a slice of `text` would keep the request body in memory too.
+  // On a cache miss, decode the head anew: caching a slice of `text` would keep the request body in memory too.
   return recentHeads.get(text.slice(0, end)) ?? readHead(chunk.toString("latin1", 0, end));
 }
 
@@ -128,7 +137,8 @@ function readHead(text: string): RequestHead | undefined {
   const sent = text.slice(lineEnd + 2);
   const fields = recentFields.get(sent) ?? readFields(sent);
   if (fields === undefined) return undefined;
-  // Spreading `fields` would be slower, and every request with an idempotency key comes here.
+  // Copy the fields one by one, which is faster than spread syntax. This code runs for every request with an
+  // idempotency key, since those are never cached.
   const { rawHeaders, bodyBytes, requestId, isLikelyToRecur, closesConnection, isPlain } = fields;
   const headBytes = text.length + 4;
   const head = {

@@ -1,11 +1,11 @@
-/** Every reply has a correct `Server-Timing`. */
+/** Tests the `Server-Timing` header of a front-end's replies. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { shareWorld, until } from "../testing/fake-world.test-support.ts";
 
 const world = shareWorld({ catalogs: 1, token: "sesame" });
 
-/** Parses `Server-Timing` into the milliseconds spent in each tier. */
+/** Parses `Server-Timing` into the milliseconds spent in each tier: front-end, catalog and order replica. */
 function tiers(headers: Headers): Readonly<Record<string, number>> {
   const timing = headers.get("server-timing") ?? "";
   assert.match(timing, /^\w+;dur=[\d.]+(, \w+;dur=[\d.]+)*$/);
@@ -27,7 +27,7 @@ const calls: readonly (readonly [path: string, status: number, tiers: string])[]
   ["/nothing", 404, "frontend"],
 ];
 
-test("Server-Timing names the tiers involved, and reports no more time than the request took", async () => {
+test("Server-Timing names the kinds of process that handled a request, and reports no more time than the request took", async () => {
   for (const [path, status, expected] of calls) {
     const startedMs = performance.now();
     const reply = await world.get(path);
@@ -39,7 +39,7 @@ test("Server-Timing names the tiers involved, and reports no more time than the 
   }
 });
 
-test("Server-Timing attributes the wait for a leader to the order tier", async () => {
+test("Server-Timing counts the time that an order waits for a leader under `order`, not under `frontend`", async () => {
   const [replica] = world.replicas;
   replica?.lead(1, undefined, false);
   await until("nobody leads", () =>

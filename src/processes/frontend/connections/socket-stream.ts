@@ -4,13 +4,15 @@ import { Duplex } from "node:stream";
 import type { Peer } from "../../../api/http/request/caller.ts";
 
 /**
- * Writes, backpressure, `setTimeout` and `destroy` pass to the socket, and the stream closes with it. The caller
- * pushes what the server is to read, and closes the socket in `ended`, which is called after the last write.
+ * Creates the stream. Writes, backpressure, `setTimeout` and `destroy` are forwarded to the socket, and the stream
+ * closes when the socket does. The caller pushes the bytes that the server should read. It must close the socket in the
+ * `ended` callback, which runs after the last write.
  */
 export function createSocketStream(socket: Socket, peer: Required<Peer>, ended: () => void): Duplex {
   const stream = new Duplex({
     decodeStrings: false,
-    // The socket may still have to write a direct reply when both sides of the stream have ended.
+    // Even after both sides of this stream have ended, the socket may still have to write a fast-path reply, which
+    // bypasses the stream.
     autoDestroy: false,
     read: () => socket.resume(),
     writev: (chunks, written) => {

@@ -65,7 +65,7 @@ async function bodyOf(client: Socket, url: string): Promise<string | undefined> 
   return String(await once(client, "data")).split("\r\n\r\n")[1];
 }
 
-test("direct replies and Node's server both work over TLS, and see the client's address", {
+test("over TLS, both the fast path and Node's HTTP server answer requests and see the client's address", {
   skip,
 }, async (t) => {
   const { secured, opened } = await serve(t);
@@ -88,11 +88,11 @@ test("after a certificate change, new connections use the new certificate and op
   for (const client of [early, late]) assert.equal(await bodyOf(client, "/direct"), `direct ${host}`);
 });
 
-test("a handshake times out even if its bytes keep arriving", { skip }, async (t) => {
+test("a TLS handshake times out even if its bytes keep trickling in", { skip }, async (t) => {
   const { port, secured, opened } = await serve(t, { handshakeTimeoutMs: 1_000 });
   const finished = await secured();
   const [silent, slow] = [connect(port, host), connect(port, host)];
-  // The head of a handshake record of 16,000 bytes.
+  // Send the header of a TLS handshake record that announces 16,000 bytes.
   slow.write(Uint8Array.of(0x16, 3, 1, 0x3e, 0x80));
   const dripping = setInterval(() => slow.write("a"), 50);
   t.after(() => clearInterval(dripping));
@@ -101,7 +101,7 @@ test("a handshake times out even if its bytes keep arriving", { skip }, async (t
   assert.equal(await bodyOf(finished, "/direct"), `direct ${host}`);
 });
 
-test("a handshake counts towards the limit on connections until it ends", { skip }, async (t) => {
+test("an unfinished TLS handshake counts towards the connection limit", { skip }, async (t) => {
   const { port, secured, opened, connections } = await serve(t, {
     connections: 1,
     handshakeTimeoutMs: 600_000,
@@ -132,19 +132,25 @@ test("at the connection limit, unfinished handshakes and idle connections are ev
 /** Only Linux has further loopback addresses without configuration. */
 const onLinux = { skip: skip || (process.platform !== "linux" && "needs Linux") };
 
-test("a handshake from a known address overtakes queued handshakes, and all succeed", onLinux, async (t) => {
-  const { port, secured } = await serve(t);
-  await bodyOf(await secured(), "/protect");
-  let finished = 0;
-  const crowd = Array.from({ length: 40 }, () =>
-    secured(connect({ port, host, localAddress: "127.0.0.2" })).then(() => finished++),
-  );
-  await secured();
-  assert.ok(finished < 20, `${finished} handshakes went first`);
-  await Promise.all(crowd);
-});
+test(
+  "a TLS handshake from an address that has had a protected connection overtakes the queued handshakes of other clients",
+  onLinux,
+  async (t) => {
+    const { port, secured } = await serve(t);
+    await bodyOf(await secured(), "/protect");
+    let finished = 0;
+    const crowd = Array.from({ length: 40 }, () =>
+      secured(connect({ port, host, localAddress: "127.0.0.2" })).then(() => finished++),
+    );
+    await secured();
+    assert.ok(finished < 20, `${finished} handshakes went first`);
+    await Promise.all(crowd);
+  },
+);
 
-test("clients that leave before their handshake begins free their connections", { skip }, async (t) => {
+test("clients that disconnect before their TLS handshake no longer count as open connections", {
+  skip,
+}, async (t) => {
   const { port, secured, opened } = await serve(t, { handshakeTimeoutMs: 600_000 });
   for (let i = 0; i < 30; i++) {
     const socket = connect(port, host, () =>

@@ -7,18 +7,21 @@ import type { Certificate } from "../../../protocol/process.ts";
 export interface TlsOptions {
   /** Connections to this port speak plain HTTP; all others speak TLS. */
   readonly plainPort: number;
-  /** The certificate for a new connection. It returns the same object until the certificate changes. */
+  /** Returns the certificate to use for a new connection. Must return the same object until the certificate changes. */
   certificate(): Certificate;
 }
 
-/** Identifies a connection. Node documents no other link from a TLS socket to the socket below it. */
+/**
+ * Returns a key that identifies a TCP connection. Node documents no other way to match a TLS socket with its underlying
+ * socket.
+ */
 const endpointsOf = ({ remoteAddress, remotePort, localAddress, localPort }: Socket): string =>
   `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
 
 export class TlsHandshakes {
   readonly #options: TlsOptions;
   readonly #server: Server;
-  /** The sockets below all TLS connections, also those that are still in their handshake. */
+  /** The underlying TCP sockets of all TLS connections, including those still in their handshake. */
   readonly #sockets = new Set<Socket>();
   /** The callback to run after each handshake, keyed by the connection's endpoints. */
   readonly #onSecured = new Map<string, (socket: Socket) => void>();
@@ -42,8 +45,8 @@ export class TlsHandshakes {
   }
 
   /**
-   * Returns the function that starts the handshake and its timeout. `onSecured` gets the connection if the handshake
-   * succeeds. Otherwise the connection is closed.
+   * Registers a socket, and returns a function that starts its TLS handshake and the handshake timeout. If the
+   * handshake succeeds, `onSecured` gets the TLS socket. Otherwise the connection is closed.
    */
   prepare(socket: Socket, onSecured: (socket: Socket) => void): () => void {
     socket.on("error", () => socket.destroy());

@@ -46,7 +46,7 @@ test("items are exported for spreadsheets that expect decimal commas", async () 
   assert.equal((await importText(file)).changed, 0);
 });
 
-test("orders and movements are exported oldest first, and only those of the period", async () => {
+test("orders and stock movements are exported oldest first, and `since` leaves out earlier ones", async () => {
   const start = (await world.get("/orders")).body.list.length;
   for (let i = 0; i < 3; i++) await world.post("/orders", { name: "BoarCo", quantity: 1, customer: "carla" });
   const orders = (await fetchExport("/orders?format=csv")).trim().split("\r\n");
@@ -86,7 +86,7 @@ test("a return is exported as a dated stock movement, even if its units are writ
   assert.equal(await stock(), before - 5 + 1 + 0 + 2);
 });
 
-test("an export needs the token, and a known format", async (t) => {
+test("an export is refused without the API token, or with an unknown format", async (t) => {
   const guarded = await worldFor(t, { token: "secret" });
   for (const path of ["/stocks", "/orders", "/changes"]) {
     assert.deepEqual(statusAndReason(await guarded.get(`${path}?format=csv`)), [401, "unauthorized"]);

@@ -1,8 +1,10 @@
 /**
- * `GET /<resource>`, `/orders` and `/changes` with `format=csv` or `format=jsonl`: the whole table at once, for
- * spreadsheets and programs. It is read and sent page by page, so its size does not matter. A client must be able to
- * tell an interrupted export from a complete one. HTTP/1.1 marks the end of the last chunk. HTTP/1.0, which proxies
- * speak, has no chunks: there the file is finished first, and sent with its length.
+ * Serves `GET /<resource>`, `/orders` and `/changes` with `format=csv` or `format=jsonl`: a whole table in one reply,
+ * for spreadsheets and programs. The table is read and sent page by page, so its size does not matter.
+ *
+ * A client must be able to tell an interrupted export from a complete one. HTTP/1.1 marks the end with a last chunk.
+ * HTTP/1.0, which some proxies use, has no chunks. So there the export is first written to a temporary file, and then
+ * sent with its length.
  */
 
 import { type ExportOptions, type ExportTable, exportTypes } from "../../../api/http/exports/export-table.ts";
@@ -76,7 +78,10 @@ async function* whileConnected<Part>(
   }
 }
 
-/** The headers are sent only with the first part, so that an earlier failure can still return an error status. */
+/**
+ * Streams the parts as the reply body. The headers are sent only with the first part, so that an earlier failure can
+ * still return an error status.
+ */
 async function sendParts(
   http: NodeHttpContext,
   headers: string[],
@@ -85,7 +90,8 @@ async function sendParts(
   const { request, response, metrics, route, startedMs } = http;
   for await (const part of parts) {
     if (!response.headersSent) response.writeHead(200, headers);
-    // A filter may match nothing for a long time. The connection must not time out meanwhile.
+    // An empty part means that a page had no matching rows. That can go on for a long time, so restart the connection's
+    // timeout.
     if (part.length === 0) request.socket.setTimeout(httpLimits.connectionTimeoutMs);
     else if (!response.write(part)) await whenDrained(response, request.socket);
   }
@@ -102,7 +108,8 @@ async function sendWithLength(
 ): Promise<void> {
   const { socket } = http.request;
   const { spool } = await import("./spool.ts");
-  // The connection is silent until the file is finished. Each page has a deadline of its own.
+  // Disable the socket timeout, because nothing is sent until the temporary file is complete. Reading each page has its
+  // own deadline.
   socket.setTimeout(0);
   const file = await spool(texts).finally(() => socket.setTimeout(httpLimits.connectionTimeoutMs));
   if ("status" in file) return respondProblem(http, file);

@@ -56,7 +56,7 @@ test("an export over HTTP/1.0 that fails midway returns an error instead of a tr
   );
 });
 
-test("if the spool file cannot be written, the error says why and what to do", async (t) => {
+test("if an export's temporary file cannot be written, the error names the cause and suggests TMPDIR or HTTP/1.1", async (t) => {
   const world = await worldFor(t);
   process.env.TMPDIR = join(directory, "missing");
   t.after(() => Object.assign(process.env, { TMPDIR: directory }));
@@ -64,7 +64,7 @@ test("if the spool file cannot be written, the error says why and what to do", a
   assert.match(reply, /^HTTP\/1\.1 503 .*\(ENOENT\).*TMPDIR.*proxy_http_version 1\.1/s);
 });
 
-test("a spool file is unlinked, and is closed when it has been read, grows too large, or its source fails", {
+test("an export's temporary file is unlinked at once, and closed after it is read, grows too large, or its source fails", {
   skip,
 }, async () => {
   const fitting = await spool(Readable.from(["ä", "bc"]), 4);
@@ -86,7 +86,7 @@ test("a spool file is unlinked, and is closed when it has been read, grows too l
   assert.equal(openFiles(), 0);
 });
 
-test("a spool file is closed when its client disconnects", { skip }, async (t) => {
+test("an export's temporary file is closed when the client disconnects", { skip }, async (t) => {
   const world = await worldFor(t);
   const [replica] = world.replicas;
   assert.ok(replica !== undefined);

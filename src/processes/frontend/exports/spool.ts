@@ -10,7 +10,7 @@ import type { Readable } from "node:stream";
 import { type Problem, problem } from "../../../api/http/request/problem.ts";
 import { systemCode } from "../../../lib/failure.ts";
 
-/** Maximum size of one file. A front-end has `exportLimits.concurrent` of them at most. */
+/** The maximum size of one temporary export file. A front-end has at most `exportLimits.concurrent` such files. */
 const fileBytesMax = 1024 ** 3;
 
 const useHttp11Advice = "use HTTP/1.1, which needs no such file (in nginx: proxy_http_version 1.1)";
@@ -21,7 +21,10 @@ export interface Spooled {
   readonly content: Readable;
 }
 
-/** Holds one piece of the text in memory at a time. Rejects if `texts` does. */
+/**
+ * Writes the texts to a temporary file, holding only one in memory at a time. Returns a `Problem` if the file cannot be
+ * written or exceeds `bytesMax`. Rejects if iterating over `texts` throws.
+ */
 export async function spool(
   texts: AsyncIterable<string>,
   bytesMax: number = fileBytesMax,

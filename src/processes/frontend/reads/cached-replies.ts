@@ -1,6 +1,6 @@
 /**
- * The fastest way to answer: the URL is known exactly, the lease is live, and the reply is ready from last
- * time. No parsing, routing or rendering is repeated. A hit costs little more than
+ * The fast path for cache hits: the URL matches a cached one exactly, the lease is valid, and the reply was already
+ * rendered for an earlier request. No parsing, routing or rendering is repeated, so a hit costs little more than
  * `node:http` itself.
  */
 
@@ -25,20 +25,29 @@ import {
 
 /** A complete reply, except for its `Server-Timing` value and the headers that Node adds. */
 export interface PreparedReply {
-  /** The renderer that produced this reply. Each audience has its own renderer. */
+  /**
+   * The renderer that produced this reply. Staff and the public have different renderers, so a reply is reused only for
+   * the same audience.
+   */
   readonly renderer: Renderer;
   /** The header names and values. The `Server-Timing` value is written at index `timingValueIndex`. */
   readonly headers: string[];
   /** The headers as text, split into the parts before and after the `Server-Timing` value. */
   readonly beforeTiming: string;
   readonly afterTiming: string;
-  /** One character for each byte of the body, which Node joins with the head into one write. */
+  /**
+   * The UTF-8 body as a latin1 string, one character per byte. Node sends such a string in the same write as the
+   * headers.
+   */
   readonly body: string;
 }
 
 const timingValueIndex = 5;
 
-/** `join` makes one flat string. A concatenation would stay a tree of its parts, which each reply would have to walk. */
+/**
+ * Formats headers as text, after `before`. Uses `join`, which makes one flat string: with `+`, V8 would keep a tree of
+ * the parts and walk it for every reply.
+ */
 function headerLines(before: string, headers: readonly string[]): string {
   return [before, ...headers.map((text, i) => text + (i % 2 === 0 ? ": " : "\r\n"))].join("");
 }
@@ -62,7 +71,7 @@ function pageQuery(key: string): string {
   return key === "" ? "" : `?topic=${encodeURIComponent(key)}`;
 }
 
-/** All URLs that mean exactly this item or page, as most clients write them. */
+/** Returns a function that lists the URLs of a cached item or page, in the spellings that most clients use. */
 export function cachedUrls(resource: string): UrlsOf {
   return (key: CacheKey, { rows }: ItemReadResult) => {
     const prefix = typeof key === "string" && key.startsWith(publicPagePrefix) ? publicPagePrefix : "";
@@ -117,7 +126,10 @@ export function prepareReply(
   return slot.reply;
 }
 
-/** The cached reply to a `GET` of this URL, and the value of its `Server-Timing`. It must be sent now. */
+/**
+ * Returns the cached reply to a `GET` of this URL and its `Server-Timing` value, or undefined on a miss. The caller
+ * must send the reply at once.
+ */
 export type FindCachedReply = (
   url: string,
   request: RequestHead,
@@ -125,8 +137,9 @@ export type FindCachedReply = (
 ) => { readonly reply: PreparedReply; readonly timing: string } | undefined;
 
 /**
- * The finder reads the clock after the request was parsed, and then the cache, in the same turn of the event loop. If
- * the lease is valid at that time, no client can have seen a newer value than the cached one.
+ * Creates the function that looks up cached replies. It reads the clock after the request was parsed, and then reads
+ * the cache in the same turn of the event loop. If the lease is valid at that time, no client can have seen a newer
+ * value than the cached one.
  */
 export function createReplyFinder({ leased, renderer, metrics, gate, now }: CacheContext): FindCachedReply {
   const isUsable = (
@@ -146,7 +159,8 @@ export function createReplyFinder({ leased, renderer, metrics, gate, now }: Cach
     if (full === undefined && visible === undefined) return undefined;
     const startedMs = now();
     if (!leased.use(startedMs)) return undefined;
-    // Passing the gate counts against the caller's rate limit, so a limited caller passes here only on a cache hit.
+    // The access check counts against the caller's rate limit. So a rate-limited caller is admitted here only on a
+    // cache hit, and is not counted twice on a miss.
     const caller = gate.pass(request, peer, isUsable(visible) || gate.isOpen ? visitors : allowStaff);
     if (caller === undefined) return undefined;
     const audience = audienceOf(caller);

@@ -1,16 +1,17 @@
 /**
- * Reads of items and lists of items, linearizable unless they say `consistency=stale`. There are two paths:
+ * Serves reads of items and lists of items. They are linearizable unless the request says `consistency=stale`. There
+ * are two paths:
  *
- * - With a live lease (leased-reads.ts), the reply is cached, or a catalog is asked for a state at least as
+ * - With a valid lease (leased-reads.ts), the reply comes from the cache, or a catalog is asked for a state at least as
  *   new as the last invalidation. No leader is involved.
- * - Without a lease, the leader first gives a read position, one for all reads that wait. Then a catalog is
- *   asked for a state at least as new as that.
+ * - Without a lease, the front-end first asks the leader for its position, once for all waiting reads. Then a catalog
+ *   is asked for a state at least as new as that position.
  *
  * If no catalog works, any order replica answers.
  *
- * The lease is checked at the clock reading `http.startedMs`. It was taken when Node had parsed the
- * request's head, so after the client began to read. The path is chosen in the same turn of the event loop, so
- * the cache includes everything that it had received at that reading.
+ * The lease is checked at the time `http.startedMs`. That clock reading was taken when Node had parsed the request's
+ * head, and so after the client began its read. The path is chosen in the same turn of the event loop, so the cache
+ * reflects every invalidation received by that time.
  */
 
 import { ConcurrencyLimiter } from "../../../api/http/reads/concurrency-limiter.ts";
@@ -76,7 +77,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     this.leased.cache.observer = tracer;
   }
 
-  /** Call this every few milliseconds. */
+  /** Lets queued list queries start when their pause is over. Call this every few milliseconds. */
   tick(nowMs: number): void {
     this.#limiter.tick(nowMs);
   }
@@ -91,7 +92,10 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     });
   }
 
-  /** Runs a read without queueing. If a list requires a minimum position, some process has already reached that position. */
+  /**
+   * Runs a read without queueing it. For a list with a minimum position, the caller has already waited until some
+   * process reached that position.
+   */
   #readNow(read: ItemRead): void {
     const { http, cacheable } = read;
     const { stale, atLeast } = read.consistency;
@@ -125,8 +129,9 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   }
 
   /**
-   * Reads without a lease. Every previously acknowledged write is included in the state at the leader's
-   * barrier. With `cacheable`, the read fills the cache if a lease has begun by then.
+   * Reads without a lease: asks the leader for its confirmed position (a barrier), which includes every write
+   * acknowledged so far, and then reads at that position. If `cacheable` is given and a lease has begun by then, the
+   * read goes through the cache instead.
    */
   #readBehindBarrier(read: ItemRead, cacheable: CacheableRead | undefined): void {
     const { now, barriers } = this.#services;
@@ -140,7 +145,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     });
   }
 
-  /** `recipient` applies only to single items, because lists are routed separately. */
+  /** Sends a query to a catalog or replica. `recipient` is ignored for list queries, which have their own routing. */
   #send(
     query: Query,
     freshness: Freshness,
@@ -153,13 +158,19 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     else replicas.ask(query, freshness, recipient, deadlineMs, onAnswer);
   }
 
-  /** `earlierTimes` is the time that earlier steps of this read have taken. */
+  /**
+   * Sends the read's query, and answers the client with the result. `earlierTimes` holds the durations of the read's
+   * earlier steps, for `Server-Timing`.
+   */
   #ask(read: ItemRead, freshness: Freshness, recipient: Recipient, earlierTimes: TierTimes): void {
     const onAnswer = this.#answerHandler(read, earlierTimes);
     this.#send(read.query, freshness, recipient, readDeadlineMs(read.http), onAnswer);
   }
 
-  /** Returns the answer callback for a request that is about to be sent. */
+  /**
+   * Returns the callback that handles the answer to this read's query. Call this just before sending, because it starts
+   * the timing.
+   */
   #answerHandler(read: ItemRead, earlierTimes: TierTimes): OnAnswer {
     const { stale, atLeast } = read.consistency;
     const { now } = this.#services;
@@ -172,8 +183,8 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
         ? { ...earlierTimes, catalogMs: tookMs }
         : { ...earlierTimes, orderMs: (earlierTimes.orderMs ?? 0) + tookMs };
       if (!stale && atLeast !== undefined && content.position < atLeast) {
-        // Ask the leader, which reaches the position first. Do not ask a catalog: while it waits for a position
-        // that a client made up, it would seem to be stopped.
+        // The answer is older than the client's `atLeast` position, so ask the leader, which reaches any position
+        // first. A catalog that waited for a position that the client made up would be mistaken for a stopped process.
         return this.#ask(read, freshnessAt(atLeast), "leader", tierTimes);
       }
       read.http.metrics.cache.bypasses++;
@@ -198,7 +209,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
       );
     const timing = serverTiming(this.#services.now(), http.startedMs, tierTimes);
     const hides = content.rows.some(isHidden) && isPublicCaller(http.caller);
-    // An item that is reported as absent never counts as a cache hit.
+    // Report a hidden item as a cache miss, exactly like an item that does not exist.
     const headers = ["x-cache", hides && cache === "hit" ? "miss" : cache, "server-timing", timing];
     if (consistency.stale) headers.push(...ageHeader(this.#services));
     show(hides ? { ...content, rows: content.rows.filter((row) => !isHidden(row)) } : content, headers);
@@ -251,7 +262,7 @@ function isList(query: Query): query is Extract<Query, { kind: "items" | "ranked
   return query.kind === "items" || query.kind === "ranked-items";
 }
 
-/** Whether the item that had the requested name has another one now. Then the name must be looked up again. */
+/** Whether a read by name found an item that has since been renamed. If so, the name must be looked up again. */
 function isRenamed({ cacheable }: ItemRead, { rows: [row] }: ItemReadResult): boolean {
   if (cacheable?.kind !== "name" || row === undefined || row.name === cacheable.name) return false;
   return foldName(cleanName(row.name)) !== foldName(cleanName(cacheable.name));
@@ -272,7 +283,10 @@ function queryFor(cacheable: CacheableRead): Query {
   };
 }
 
-/** Rows that cannot be decoded count as no answer. */
+/**
+ * Decodes the item rows of an answer, up to `limit`. Returns undefined if the read failed or the rows cannot be
+ * decoded.
+ */
 function decodeContent(found: ReadResult, limit: number): ItemReadResult | undefined {
   if (found.kind === "failed") return undefined;
   try {

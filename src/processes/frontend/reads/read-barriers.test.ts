@@ -5,12 +5,12 @@ import type { OnAnswer } from "../../../api/http/services/replica-client.ts";
 import { position } from "../../../lib/units.ts";
 import { ReadBarriers } from "./read-barriers.ts";
 
-/** Barriers with a leader that answers when the test says so. */
+/** Wraps `ReadBarriers` with a fake leader that answers only when the test tells it to. */
 class World {
   nowMs = 0;
   /** The deadlines of the barriers that were sent. */
   readonly sent: number[] = [];
-  /** The readers that were answered, with the position or `undefined`. */
+  /** The name of each reader that was answered, with the position that it got, or `undefined` if it failed. */
   readonly answered: (readonly [name: string, at: number | undefined])[] = [];
   #answer: OnAnswer = () => assert.fail("no barrier is in flight");
   readonly barriers = new ReadBarriers(
@@ -39,8 +39,8 @@ class World {
   }
 }
 
-describe("barriers", () => {
-  test("are shared by all readers that came before the barrier was sent, and by no later ones", () => {
+describe("a read barrier (a request for the leader's confirmed position)", () => {
+  test("is shared by all reads that began before it was sent, but not by later reads", () => {
     const world = new World();
     world.read("a", 20);
     world.read("b", 10);
@@ -56,7 +56,7 @@ describe("barriers", () => {
     assert.deepEqual(Object.fromEntries(world.answered), { a: 7, b: 7, c: 8 });
   });
 
-  test("that time out fail only the readers past their deadline, and the other readers wait for the next barrier", () => {
+  test("that times out fails only the reads past their deadline; the other reads wait for the next barrier", () => {
     const world = new World();
     world.read("a", 10);
     world.read("b", 20);
@@ -72,7 +72,7 @@ describe("barriers", () => {
     assert.deepEqual(Object.fromEntries(world.answered), { a: undefined, b: undefined, c: 9 });
   });
 
-  test("that cannot be sent fail all readers at once", () => {
+  test("that fails before its deadline fails all its reads at once", () => {
     const world = new World();
     for (const [i, name] of ["a", "b"].entries()) world.read(name, 10 + i);
     world.barriers.send();
@@ -80,7 +80,7 @@ describe("barriers", () => {
     assert.deepEqual(Object.fromEntries(world.answered), { a: undefined, b: undefined });
   });
 
-  test("accept no more readers than their limit", () => {
+  test("fails new reads at once when too many are already waiting", () => {
     const world = new World();
     for (let i = 0; i < cacheLimits.barrierReaders; i++) world.read("early", 10);
     world.barriers.send();

@@ -1,6 +1,7 @@
 /**
- * Read positions for reads without a lease: the leader's position as of a barrier. All reads that came before
- * the barrier was sent share it. Reads that come while one is in flight wait for the next.
+ * Makes reads without a lease linearizable. A *barrier* asks the leader for its position, which the leader returns
+ * after a majority has confirmed that it still leads. All reads that arrived before the barrier was sent share it.
+ * Reads that arrive while a barrier is in flight wait for the next one.
  */
 
 import { cacheLimits } from "../../../api/http/request/limits.ts";
@@ -9,7 +10,9 @@ import type { Position } from "../../../lib/units.ts";
 import type { Replicas } from "../backends/replicas.ts";
 
 interface Waiter {
-  /** Receives the position, or `undefined` if there was no leader by the deadline or too many reads are waiting. */
+  /**
+   * Receives the leader's position, or `undefined` if no leader answered by the deadline or too many reads are waiting.
+   */
   readonly then: (at: Position | undefined) => void;
   readonly deadlineMs: number;
 }
@@ -26,7 +29,7 @@ export class ReadBarriers implements LeaderBarriers {
     this.#now = now;
   }
 
-  /** Calls `then` with the leader's position as of a barrier that begins now. */
+  /** Calls `then` with the leader's position, confirmed by a majority after this call began. */
   getPosition(deadlineMs: number, then: Waiter["then"]): void {
     if (this.#waiting.length + this.#inFlight.length >= cacheLimits.barrierReaders) {
       then(undefined);
@@ -37,8 +40,8 @@ export class ReadBarriers implements LeaderBarriers {
   }
 
   /**
-   * Sends the barrier that reads wait for, if none is in flight. To be called as late as possible, so that more
-   * reads share it.
+   * Sends one barrier request to the leader for all waiting reads, unless one is already in flight. Call this as late
+   * as possible, so that more reads share the request.
    */
   send(): void {
     if (this.#inFlight.length > 0 || this.#waiting.length === 0) return;

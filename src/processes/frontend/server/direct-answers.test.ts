@@ -1,4 +1,4 @@
-/** A client must not notice whether a request is answered directly or through Node's HTTP server. */
+/** Tests that a client gets the same reply from the fast path (direct answers) as from Node's HTTP server. */
 import assert from "node:assert/strict";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
@@ -7,7 +7,10 @@ import { createTranslationCheck } from "../../../api/dialects/dialect-handler.ts
 import { toystore } from "../../../api/dialects/toystore.ts";
 import { until, type World, worldFor } from "../testing/fake-world.test-support.ts";
 
-/** The replies to the same request: first through Node's server, then directly where that is possible. */
+/**
+ * Sends the same request `times` times, and returns the replies. The first is forced through Node's HTTP server; the
+ * others may take the fast path.
+ */
 async function repeatRequest({ port }: World, request: string, times: number): Promise<readonly string[]> {
   const replies: string[] = [];
   let text = "";
@@ -18,7 +21,7 @@ async function repeatRequest({ port }: World, request: string, times: number): P
   let socket = open();
   for (let i = 0; i < times; i++) {
     text = "";
-    // A request with two Host fields is never answered directly.
+    // Duplicate the Host header in the first request, which keeps it off the fast path.
     socket.write(i === 0 ? request.replace("Host: a\r\n", "$&$&") : request);
     await until("a reply", () => text.endsWith("}\n"));
     replies.push(text);
@@ -28,7 +31,7 @@ async function repeatRequest({ port }: World, request: string, times: number): P
   return replies;
 }
 
-/** Removes what differs from one reply to the next. */
+/** Removes the parts of a reply that vary between requests, such as dates, durations and order numbers. */
 function comparable(reply: string): string {
   return reply
     .replace(/(Date|idempotency-key|bazaar-position|content-length): .*/g, "$1")
@@ -40,7 +43,7 @@ function comparable(reply: string): string {
 const order = (body: string, fields = "Content-Type: application/json\r\n", path = "/orders"): string =>
   `POST ${path} HTTP/1.1\r\nHost: a\r\n${fields}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
 
-test("orders get the same replies as through Node's server", async (t) => {
+test("valid and invalid orders get the same replies on the fast path as through Node's HTTP server", async (t) => {
   const world = await worldFor(t);
   const one = '{"name":"FishCo","quantity":1}';
   const json = "Content-Type: application/json\r\n";
@@ -65,13 +68,13 @@ test("orders get the same replies as through Node's server", async (t) => {
     order(one, `${json}Authorization: Bearer x\r\nOrigin: http://b\r\n`),
   ];
   for (const request of requests) {
-    // The client writes UTF-8, so the text must be sent as such.
+    // The socket writes the request as UTF-8, which matches the Content-Length of bodies with non-ASCII text.
     const [first = "", ...later] = await repeatRequest(world, request, 3);
     for (const reply of later) assert.equal(comparable(reply), comparable(first), request);
   }
 });
 
-test("an order with an idempotency key is placed once, whichever path its retries take", async (t) => {
+test("an order with an idempotency key is placed once, even if it goes through Node's HTTP server and is retried on the fast path", async (t) => {
   const world = await worldFor(t);
   const before = world.market.orders.length;
   const request = order(
@@ -86,7 +89,7 @@ test("an order with an idempotency key is placed once, whichever path its retrie
   );
 });
 
-test("cached reads get the same replies as through Node's server", async (t) => {
+test("cached reads get the same replies on the fast path as through Node's HTTP server", async (t) => {
   const prepare = (replica: World["replicas"][number]): void => {
     replica.leases.remainingMs = 60_000;
   };
@@ -101,7 +104,7 @@ test("cached reads get the same replies as through Node's server", async (t) => 
   }
 });
 
-test("holds and pages of allowed origins get the same replies as through Node's server", async (t) => {
+test("holds and cross-origin requests get the same replies on the fast path as through Node's HTTP server", async (t) => {
   const world = await worldFor(t, { allowedOrigins: ["http://b"] });
   const one = '{"name":"FishCo","quantity":1}';
   const from = (origin: string): string => `Content-Type: application/json\r\nOrigin: ${origin}\r\n`;
@@ -126,7 +129,7 @@ test("holds and pages of allowed origins get the same replies as through Node's 
   }
 });
 
-test("a dialect's requests are translated, and the API's are still answered directly", async (t) => {
+test("when a published system's API (a dialect) is enabled, only its own paths are translated and kept off the fast path", async (t) => {
   const world = await worldFor(t, { dialect: "asterix" });
   const one = '{"name":"FishCo","quantity":1,"type":"buy"}';
   for (const path of ["/orders", "/orders/", "/api/orders"]) {

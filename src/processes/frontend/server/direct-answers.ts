@@ -1,6 +1,6 @@
 /**
- * The requests that a front-end answers without Node's HTTP server (http-connection.ts): cached reads, preflights, and
- * the most frequent changes.
+ * The fast path: answers cached reads, CORS preflights and the most frequent writes without Node's HTTP server (see
+ * http-connection.ts).
  */
 
 import type { LoggedRequest } from "../../../api/http/request/access-log.ts";
@@ -18,12 +18,18 @@ interface DirectHost extends HttpServices {
   readonly router: Router;
   readonly gate: Gate;
   readonly cors: Cors | undefined;
-  /** Whether the dialect handles a request, which is then not answered directly. Undefined if there is no dialect. */
+  /**
+   * Whether a request belongs to the emulated API of a published system (the dialect), and so cannot take the fast
+   * path. Undefined if no dialect is configured.
+   */
   readonly isTranslated: ((method: string, url: string) => boolean) | undefined;
   fatal(error: unknown): void;
 }
 
-/** The largest request body that is answered directly. Larger bodies may produce replies that unread-replies.ts must account for. */
+/**
+ * The largest request body that the fast path accepts. Larger requests may produce large replies, whose memory
+ * unread-replies.ts must track.
+ */
 const bodyBytesMax = 1_024;
 
 export function createDirectAnswers(host: DirectHost, findCachedReply: FindCachedReply): AnswerDirectly {
@@ -63,11 +69,12 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
     }
     const found = head.method === "POST" ? router.findDirect(head.url) : undefined;
     if (found === undefined || body.length > bodyBytesMax) return false;
-    // json-body.ts decides whether a page may send an empty body.
+    // Leave empty POSTs from web pages to Node's server, where json-body.ts checks their origin.
     if (body.length === 0 && header(head, "origin") !== undefined) return false;
     const caller = host.gate.pass(head, peer, found.route.allow);
     if (caller === undefined) return false;
-    // A request that is left to Node's server must not be traced here too, so its record begins only now.
+    // Begin the access log record only now, when it is certain that the fast path handles the request. Otherwise Node's
+    // server would record the request a second time.
     const logged = accessLog?.begin(head.requestId, head.method);
     const send = withId(head, sendWithCors, logged);
     const http = new DirectHttpContext(send, head, body, peer, found.route, caller, host);

@@ -1,4 +1,4 @@
-/** What a front-end answers when nothing goes wrong. */
+/** Tests a front-end's HTTP API while all its replicas work. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import {
@@ -45,7 +45,7 @@ describe("a front-end", () => {
       assert.equal(headers.get("bazaar-position"), placed.headers.get("bazaar-position"));
   });
 
-  test("finds an item by its id, by its escaped name and by any spelling, and returns its own name", async () => {
+  test("finds an item by id, by percent-encoded name or in any letter case, and replies with its stored name", async () => {
     for (const spelling of ["1", "%31", "FishCo", "%46ISHCO", "fishco"])
       assert.equal((await world.get(`/stocks/${spelling}`)).body.data.name, "FishCo", spelling);
     const init = { method: "PATCH", headers: { "content-type": "application/json" }, body: '{"delta":1}' };
@@ -53,7 +53,7 @@ describe("a front-end", () => {
     assert.equal((await world.get("/stocks/FishCo?consistency=stale")).headers.get("age"), "0");
   });
 
-  test("accepts only one spelling of a number, in paths and in queries", async () => {
+  test("rejects numbers with leading zeros, signs or exponents in paths and query parameters", async () => {
     const init = { method: "PATCH", headers: { "content-type": "application/json" }, body: '{"delta":-5}' };
     const before = (await world.get("/stocks/1")).body.data.quantity;
     for (const id of ["0001", "01", "%301", "+1", "%201", "1%20", "1e0", "1.0", "0x1", "-1", "00", "0"]) {
@@ -107,7 +107,7 @@ describe("a front-end", () => {
     assert.equal((await world.get("/stocks/Pen")).body.data.quantity, 5);
   });
 
-  test("refuses a different body for a batch's idempotency key, and does not confuse that key with a single order's", async () => {
+  test("refuses to reuse a batch's idempotency key for a different batch or for a single order", async () => {
     const send = (path: string, body: unknown, key: string) => world.post(path, body, under(key));
     const first = await send("/orders/batch", fishes, "batch-1");
     assert.equal(first.status, 200);
@@ -119,7 +119,7 @@ describe("a front-end", () => {
       ]);
     assert.equal((await send("/orders", fish, "batch-1")).status, 422);
     assert.deepEqual((await send("/orders/batch", fishes, '"batch-1"')).body, first.body);
-    // A key that the service issued for a batch is not valid for another one either.
+    // A key that the front-end generated for one batch cannot be reused for a different batch either.
     const issued = (await world.post("/orders/batch", fishes)).headers.get("idempotency-key") ?? "";
     assert.equal((await send("/orders/batch", { orders: others[1] }, issued)).status, 422);
     const own = await send("/orders", fish, "batch-1/0");
@@ -154,15 +154,15 @@ describe("a front-end", () => {
     assert.equal((await world.post("/orders", order, under("new-key"))).status, 200);
   });
 
-  test("recognises an idempotency key that it issued, until the answer was acknowledged", async () => {
+  test("replays an order under the idempotency key that the front-end generated, until that key expires", async () => {
     const placeTwice = async () => {
       const first = await world.post("/orders", fish);
       const key = first.headers.get("idempotency-key") ?? "";
       return { first, key, again: await world.post("/orders", fish, under(key)) };
     };
     let twice = await placeTwice();
-    // If the machine was busy for a second, the answer was acknowledged meanwhile, and the key is correctly
-    // too old.
+    // A generated key expires when the front-end acknowledges its reply to the market, about a second later. On a busy
+    // machine that can happen between the two requests, so try again.
     while (twice.again.body.error?.reason === "idempotency-key-expired") twice = await placeTwice();
     assert.equal(twice.again.headers.get("idempotent-replayed"), "true");
     assert.deepEqual(twice.again.body, twice.first.body);
@@ -175,7 +175,7 @@ describe("a front-end", () => {
     assert.deepEqual(statusAndReason(late), [422, "idempotency-key-expired"]);
   });
 
-  test("uses the same field names for an order's number in every reply", async () => {
+  test("returns an order's number as both `number` and `order_number` in every kind of reply", async () => {
     const { body: placed } = await world.post("/orders", fish);
     const { number } = placed.data;
     const shown = [
@@ -209,7 +209,7 @@ describe("a front-end", () => {
     assert.deepEqual((await world.post("/orders/batch", two, under(key))).body, fresh.body);
   });
 
-  test("checks the price limit of an order of one item", async () => {
+  test("refuses an order with price-changed if the price is outside its maxPriceMinor or minPriceMinor", async () => {
     const { priceMinor } = (await world.get("/stocks/FishCo")).body.data;
     const limits = [
       [{ maxPriceMinor: priceMinor - 1 }, "price-changed"],
@@ -220,7 +220,7 @@ describe("a front-end", () => {
       assert.equal((await world.post("/orders", { ...fish, ...limit })).body.error?.reason, reason);
   });
 
-  test("adds an item only once, and then finds it", async () => {
+  test("adds an item once per idempotency key, and then finds it by name and by topic", async () => {
     const item = { name: "Fox/Den & Söhne", priceMinor: 150, quantity: 7, topic: "woods" };
     const added = await world.post("/stocks", item, under("add-1"));
     assert.deepEqual([added.status, added.body.data.price], [200, 1.5]);
@@ -232,7 +232,7 @@ describe("a front-end", () => {
     assert.deepEqual((await world.get("/stocks?topic=WOODS")).body.list, [added.body.data]);
   });
 
-  test("refuses a new item whose name looks like an existing one, and finds the intended item", async () => {
+  test("refuses a new item whose name differs from an existing one only in whitespace or invisible characters", async () => {
     const item = { name: "Чай  с\u00a0лимоном ", priceMinor: 150, quantity: 7 };
     const added = await world.post("/stocks", item);
     assert.equal(added.body.data.name, "Чай с лимоном");
@@ -252,7 +252,7 @@ describe("a front-end", () => {
     assert.equal((await world.post("/orders", '\ufeff{"name":"FishCo","quantity":1}')).status, 200);
   });
 
-  test("pages through items and orders, even if they are too large for one answer of a replica", async () => {
+  test("pages through all items and orders, even if a replica returns fewer rows than the page size", async () => {
     for (let i = 0; i < 5; i++)
       await world.post("/orders", {
         name: "MossAndMoor",
@@ -277,7 +277,7 @@ describe("a front-end", () => {
     world.market.rowsMax = Number.POSITIVE_INFINITY;
   });
 
-  test("reports its leader, its processes, its health and its API", async () => {
+  test("serves /leader, /cluster, the health checks, /metrics and the OpenAPI description", async () => {
     const leader = await world.get("/leader");
     assert.deepEqual([leader.body.data.leader, leader.body.data.term], ["order-1", 1]);
     assert.equal((await world.get("/cluster")).body.data.engine, "embedded");
@@ -299,7 +299,7 @@ describe("a front-end", () => {
     assert.equal((await fetch(`${world.url}/stocks/FishCo`, { method: "HEAD" })).status, 200);
   });
 
-  test("waits for the position that a read requires", async () => {
+  test("delays a read with atLeast until the market has reached that position", async () => {
     const { position } = world.market;
     assert.equal((await world.get(`/stocks/FishCo?atLeast=${position}`)).status, 200);
     const later = world.get(`/stocks/FishCo?atLeast=${position + 1}`);
@@ -308,7 +308,7 @@ describe("a front-end", () => {
   });
 });
 
-describe("a front-end with a token", () => {
+describe("a front-end that is configured with an API token", () => {
   const world = shareWorld({ token: "sesame", guardsSells: true });
   const bearer = { authorization: "Bearer sesame" };
 
@@ -371,7 +371,7 @@ describe("a front-end with a token", () => {
   });
 });
 
-test("every error is counted by its reason, including those of a batch's orders", async (t) => {
+test("bazaar_errors_total counts every error by its reason, including the errors of orders inside a batch", async (t) => {
   const world = await worldFor(t);
   const tooMany = { name: "FishCo", quantity: 1_000_000 };
   assert.equal((await world.post("/orders", tooMany)).status, 409);

@@ -1,6 +1,7 @@
 /**
- * The HTTP server. Every request that is not answered directly passes the same steps: its id, CORS, the check of
- * its Host, the dialect, the cache, and then its route. http-listener.ts handles the connections.
+ * The front-end's HTTP server. Every request that does not take the fast path goes through the same steps: request id,
+ * CORS, check of the Host header, dialect translation, reply cache, and finally its route. http-listener.ts handles the
+ * connections.
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -40,10 +41,13 @@ interface HttpOptions extends CacheContext, Pick<ListenerOptions, "tls" | "keepA
   readonly address: Address;
   /** Origins whose web pages may use the API; see cors.ts. */
   readonly allowedOrigins: readonly string[];
-  /** Answers requests of a published system's clients before the API does, except under `/api`. */
+  /**
+   * The API of a published course system to emulate, if any. It sees each request before Bazaar's own routes do, except
+   * requests under `/api`.
+   */
   readonly dialect: Dialect | undefined;
   readonly connections: ClientConnections;
-  /** Set if there is an access log. */
+  /** Writes one record to the access log. Undefined if the access log is off. */
   readonly logRequest: ((record: RequestRecord) => void) | undefined;
   readonly tracer: RequestTracer;
   answerUnknownPath(http: NodeHttpContext, path: string, showsProcesses: boolean): void;
@@ -52,7 +56,10 @@ interface HttpOptions extends CacheContext, Pick<ListenerOptions, "tls" | "keepA
 
 const missingHost = malformed("The request has no Host header, which HTTP/1.1 requires.");
 
-/** A browser asks for an icon with every reply that it shows, and reports an error if there is none. */
+/**
+ * Served as `/favicon.ico`. A browser requests an icon for every reply that it displays, and logs an error if there is
+ * none.
+ */
 const blankIcon = `<svg xmlns="http://www.w3.org/2000/svg"/>`;
 
 /** Rejects with `OperatingFailure` if the address cannot be listened on. */
@@ -104,7 +111,7 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
   return openHttpListener({ address, connections, tls, keepAliveMs, answer, answerDirectly, refuse, now });
 }
 
-/** Who may see the processes on the start page: the same callers as for `/cluster`. */
+/** The permission needed to see the list of processes on the start page. It is the same as for `/cluster`. */
 const clusterStatusReaders = allowScopesOrOpenMarket("read");
 
 function createServe({ gate, answerUnknownPath, fatal }: HttpOptions, router: Router): Serve {

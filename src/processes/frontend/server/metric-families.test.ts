@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { featureMetrics } from "../../../api/routes/index.ts";
 import { metricFamilies } from "../../../protocol/metrics.ts";
 
-test("names follow the conventions of Prometheus: a unit as suffix, and _total for counters", () => {
+test("metric names follow Prometheus conventions: counters end in _total, and histograms in _seconds", () => {
   for (const [name, { type, help }] of Object.entries({ ...metricFamilies, ...featureMetrics })) {
     assert.equal(name.endsWith("_total"), type === "counter", name);
     if (type === "histogram") assert.match(name, /_seconds$/);
@@ -23,7 +23,7 @@ function alerts(): ReadonlyMap<string, string> {
   );
 }
 
-test("the alert for a hung disk uses the time of pending writes and fires at once", () => {
+test("the BazaarDiskHangs alert fires without delay when a log write has been pending for more than a second", () => {
   const rule = alerts().get("BazaarDiskHangs") ?? "";
   assert.match(rule, /expr: bazaar_log_write_pending_seconds > 1\n/);
   assert.doesNotMatch(rule, /\bfor:/);
@@ -38,7 +38,7 @@ test("docs/operations.md explains exactly the alerts that exist", () => {
   assert.deepEqual(explained.toSorted(), [...alerts().keys()].toSorted());
 });
 
-test("the alerts use only existing metrics", () => {
+test("the alerts in docs/alerts.yml refer only to metrics that exist", () => {
   const rules = readFileSync(new URL("../../../../docs/alerts.yml", import.meta.url), "utf8");
   const asked = new Set(rules.match(/\b(bazaar|process)_\w+/g)?.map((name) => name.replace(/_bucket$/, "")));
   assert.ok(asked.size > 10);

@@ -10,7 +10,7 @@ const process = (name: string, samples: ProcessMetrics["samples"]): ProcessMetri
   samples,
 });
 
-test("all series of a metric follow one help and type line, each with its process", () => {
+test("the metrics page groups a metric's series under one HELP and TYPE line, and labels each series with its process", () => {
   const page = renderMetrics([
     process("order-1", [
       { name: "bazaar_term", value: 3 },
@@ -46,7 +46,7 @@ test("histogram buckets are cumulative, and the last one counts all samples", ()
   assert.match(page, /^bazaar_commit_duration_seconds_count{.*} 5$/m);
 });
 
-test("a label may hold any text", () => {
+test("quotes, backslashes and newlines in a metric's label value are escaped", () => {
   const labels = { route: 'GET /"a\\b"\n' };
   const page = renderMetrics([process("order-1", [{ name: "bazaar_term", labels, value: 1 }])]);
   assert.ok(page.includes(String.raw`route="GET /\"a\\b\"\n"} 1`), page);

@@ -44,7 +44,7 @@ export function renderMetrics(processes: readonly ProcessMetrics[]): string {
       else lines.push(...histogramLines(name, all, value));
     }
   }
-  // In the order of the table, with each family in one piece, as the format requires.
+  // The format requires all lines of a metric family to be adjacent. Families appear in the order of `metricFamilies`.
   const page = [...families].flatMap(([name, { type, help }]) => {
     const lines = series.get(name);
     return lines === undefined ? [] : [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`, ...lines];

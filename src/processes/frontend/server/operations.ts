@@ -1,6 +1,6 @@
 /**
- * Calls for operators and monitoring: the leader, the cluster's processes, health, metrics, the API's
- * description, and pages for browsers.
+ * Routes for operators and monitoring: the leader, the cluster's processes, health checks, metrics, the OpenAPI
+ * description, and HTML pages for browsers.
  */
 
 import { allowEverybody, allowScopesOrOpenMarket, visitors } from "../../../api/http/request/caller.ts";
@@ -38,7 +38,7 @@ export interface Operations {
   isStopping(): boolean;
   /** Whether this front-end's host is draining. */
   isDraining(): boolean;
-  /** The API's description, as JSON. */
+  /** Returns the OpenAPI document, as JSON text. */
   description(): Promise<string>;
   htmlPages(): Promise<HtmlPages>;
 }
@@ -207,7 +207,10 @@ export const operationRoutes: readonly Route<Operations>[] = [
   }),
 ];
 
-/** Answers a request for a path that the API does not have: a browser may get an HTML page. */
+/**
+ * Answers a request for a path that no route has. A browser gets an HTML page if one exists at that path; everything
+ * else gets 404.
+ */
 export function answerUnknownPath(
   { supervisor, resource, htmlPages }: Operations,
   http: NodeHttpContext,

@@ -1,6 +1,6 @@
 /**
- * A call means the same under `/api`, with an empty query and with a slash at the end, whether it is answered
- * from the cache or not.
+ * Tests that a request gets the same reply with the prefix `/api`, with an empty query string and with a trailing
+ * slash, whether or not the reply is cached.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -54,7 +54,7 @@ const calls: readonly (readonly [status: number, line: string, header?: string, 
   [404, "PROPFIND /nix"],
 ];
 
-test("a call gets the same reply under every spelling of its path", async () => {
+test("a request gets the same reply with or without the /api prefix, an empty query string or a trailing slash", async () => {
   for (const [status, line, header = "X: y", body = ""] of calls) {
     const [method, path] = line.split(" ");
     const answers = new Set<string>();
@@ -74,7 +74,7 @@ test("a request line may contain an absolute URL", async () => {
   assert.match(await raw(world.port, request), /^HTTP\/1\.1 200 [\s\S]*"name":"FishCo"/);
 });
 
-test("queue polls are answered without Node's server, whatever the sale's name", () => {
+test("a waiting-room poll takes the fast path even if the sale's name has percent-encoded characters", () => {
   const router = new Router([{ method: "POST", path: "/sales/:name/queue", isDirect: true } as ServedRoute]);
   for (const segment of ["drop", "Summer drop", "Zoë's (no. 2)!", "50 % / 50 %"].map(encodeURIComponent))
     assert.equal(router.findDirect(`/api/-/sales/${segment}/queue`)?.segment, segment);

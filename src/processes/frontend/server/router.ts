@@ -1,20 +1,26 @@
 /**
- * Finds the route of a request, under `/`, `/api` and `/api/-`. The resource name of a market's items may collide with a route,
- * such as `keys`. The items then take precedence, except under `/api/-`, where they can always be called `items`.
+ * Finds the route of a request. Every route is served under `/`, `/api` and `/api/-`. A market chooses the resource
+ * name for its items, and that name may collide with another route, such as `keys`. The item routes then take
+ * precedence, except under `/api/-`, where they are always available as `items`.
  */
 
 import type { BufferedHttpContext, NodeHttpContext } from "../../../api/http/request/http-context.ts";
 import type { Route } from "../../../api/http/route.ts";
 import type { RouteContext } from "../../../api/http/route-context.ts";
 
-/** A route as one front-end serves it. Its path uses the market's resource name for items. */
+/**
+ * A route bound to one front-end. In its path, `{items}` is replaced by the market's resource name, such as `stocks`.
+ */
 export interface ServedRoute extends Pick<Route, "method" | "path" | "allow" | "isDirect" | "since"> {
   readonly isItemRoute: boolean;
-  /** Only a direct route may be given a `BufferedHttpContext`. See `Route.serve` for the other arguments. */
+  /**
+   * Handles a request. `http` may be a `BufferedHttpContext` only if the route allows the fast path (`isDirect`). See
+   * `Route.serve` for the other arguments.
+   */
   handle(http: NodeHttpContext | BufferedHttpContext, segment: string, query: string): void;
 }
 
-/** Binds a route to this front-end. `part` is the state that the route's feature keeps here. */
+/** Binds a route to this front-end. `part` is the state that the route's feature keeps in this front-end. */
 export function serveRoute(
   route: Route<never>,
   resource: string,
@@ -32,7 +38,10 @@ export function serveRoute(
 
 export interface RouteMatch {
   readonly route: ServedRoute;
-  /** The path's parameter as it was sent, still escaped, because handlers report what is wrong with it. */
+  /**
+   * The path parameter, still percent-encoded. Handlers decode it themselves, so that they can report what is wrong
+   * with it.
+   */
   readonly segment: string;
 }
 
@@ -43,11 +52,17 @@ function segmentFromEnd(path: string, place: number): string {
   return path.slice(path.lastIndexOf("/", end - 1) + 1, end);
 }
 
-/** Routes added in this rules version or later give way to the item routes if their first segment equals the items' resource name. */
+/**
+ * If a route's first path segment equals the market's resource name for items, the route is served only under `/api/-`.
+ * This applies to routes added in this rules version or later.
+ */
 const yieldsToItemsSince = 6;
 
 const directUrlsMax = 1_000;
-/** A path whose parts are written as by `encodeURIComponent`. A sale's name may have any characters. */
+/**
+ * Matches a path whose segments are encoded as `encodeURIComponent` would. Escapes are allowed because a sale's name
+ * may contain any character.
+ */
 const canonicalPathPattern = /^(?:\/[\w.!~*'()%-]+)+$/;
 
 const firstSegment = (path: string): string | undefined => path.split("/")[1];
@@ -60,7 +75,7 @@ export class Router {
     readonly parameterAt: number;
   }[];
 
-  /** A cache of recently matched direct routes, keyed by URL. */
+  /** A cache of recently matched fast-path routes, keyed by URL. */
   readonly #directMatches = new Map<string, RouteMatch>();
 
   constructor(routes: readonly ServedRoute[]) {
@@ -74,7 +89,8 @@ export class Router {
     const others = routes.filter(({ isItemRoute }) => !isItemRoute);
     const isTaken = ({ path }: ServedRoute): boolean =>
       others.some((other) => firstSegment(other.path) === firstSegment(path));
-    // If the items are called keys, `DELETE /keys/5` must not revoke a key. Older routes stay where they were released.
+    // If a market calls its items `keys`, `DELETE /keys/5` must not revoke an API key. Older routes keep their released
+    // paths for compatibility.
     const yieldsToItems = ({ path, since = 1 }: ServedRoute): boolean =>
       since >= yieldsToItemsSince &&
       itemRoutes.some((route) => firstSegment(route.path) === firstSegment(path));
@@ -97,7 +113,10 @@ export class Router {
     return { route, segment: parameterAt === 0 ? "" : segmentFromEnd(path, parameterAt) };
   }
 
-  /** The route of a `POST`, if it is direct and the URL is spelt in the usual way. */
+  /**
+   * Returns the route for a `POST` to this URL, if the route allows the fast path (`isDirect`) and the URL is in
+   * canonical form.
+   */
   findDirect(url: string): RouteMatch | undefined {
     const known = this.#directMatches.get(url);
     if (known !== undefined || !canonicalPathPattern.test(url)) return known;

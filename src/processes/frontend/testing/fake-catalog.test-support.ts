@@ -1,6 +1,6 @@
 /**
- * A catalog for tests. It answers from the market that the fake replicas share, at once or when it has
- * reached the position.
+ * A fake catalog for tests. It answers from the market that the fake replicas share. A read with a minimum position
+ * waits until that market has reached the position.
  */
 
 import type { FailureCode } from "../../../lib/failure.ts";
@@ -20,7 +20,7 @@ export class FakeCatalog {
   #listener: Listener | undefined;
   /** If true, the catalog accepts queries but never answers. */
   silent = false;
-  /** Refuses every query with this code. */
+  /** If set, the catalog refuses every query with this code. */
   refusal: FailureCode | undefined;
   readonly questions: ReadRequest[] = [];
   readonly #applied = (): void => {

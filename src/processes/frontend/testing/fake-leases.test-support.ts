@@ -1,7 +1,7 @@
 /**
- * A fake leader's side of leases: it notifies holders of every entry before it is applied, waits for their
- * acknowledgements, and pushes what was changed. A test decides whether leases are granted, for how long, and whether
- * entries are applied, or announced, at all.
+ * A fake leader's side of the lease protocol. It sends lease holders an invalidation for every entry, waits for their
+ * acknowledgements, applies the entry, and pushes the changed rows. A test decides whether leases are granted, for how
+ * long, whether entries are applied, and whether rows are pushed.
  */
 
 import { type ByteReader, ByteWriter } from "../../../lib/bytes.ts";
@@ -30,9 +30,9 @@ interface Session {
 export class FakeLeases {
   /** How long each grant lasts. With 0, no lease is granted. */
   remainingMs = 0;
-  /** Whether changes are pushed. */
+  /** Whether the fake leader pushes changed rows to lease holders after applying an entry. */
   pushes = true;
-  /** Counts of the sessions that have begun, and of those that were released or lost. */
+  /** `begun` counts the lease sessions that have started, and `ended` those that were released or lost. */
   begun = 0;
   ended = 0;
   requests = 0;
@@ -44,7 +44,7 @@ export class FakeLeases {
   readonly #sessions = new Map<Connection, Session>();
   #entries: Entry[] = [];
 
-  /** Whether appended entries are applied, once they are acknowledged. */
+  /** While false, appended entries stay uncommitted even if all lease holders have acknowledged them. */
   set commits(on: boolean) {
     this.#commits = on;
     this.#commitWhatMayBe();
@@ -84,7 +84,8 @@ export class FakeLeases {
         break;
       }
       case serviceFrames.claim.kind: {
-        // This fake leader never uses a claim to cover an entry, so it ends each claim at once.
+        // This fake leader ignores advance acknowledgements (claims) and always sends ordinary invalidations, so it
+        // ends each claim at once.
         const { session, number } = serviceFrames.claim.read(body);
         connection.send(serviceFrames.claimsEnd, { session, through: number });
         return;
@@ -97,7 +98,7 @@ export class FakeLeases {
     this.#commitWhatMayBe();
   }
 
-  /** Entries that are not applied are lost, as with a deposed leader. */
+  /** Discards the entries that are not applied yet, as happens when a leader is deposed. */
   forget(): void {
     this.#entries = [];
   }

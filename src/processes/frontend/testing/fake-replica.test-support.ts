@@ -1,7 +1,7 @@
 /**
- * An order replica for tests: it implements all of `protocol/service.ts` and answers from a market in
- * memory, without a log. Several of them may share one market, as replicas share one log; a test decides who leads,
- * and which of them holds its answers back, refuses, or drops its connections.
+ * A fake order replica for tests. It implements all of `protocol/service.ts` and answers from a market in memory,
+ * without a log. Several fakes may share one market, as real replicas share one log. A test decides which fake leads,
+ * and which withholds its answers, refuses requests, or drops its connections.
  */
 
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
@@ -74,23 +74,29 @@ export class FakeMarket {
   /** Every version of each hold, with the position at which that version took effect. */
   #holds: { readonly since: Position; readonly hold: HoldRow }[] = [];
   readonly #known = new StoredRowCache(schema);
-  /** The maximum number of rows on a page, as if more were too large for an answer. */
+  /** The maximum number of rows per answer. Tests lower it to simulate a page that does not fit into one answer. */
   rowsMax = Number.POSITIVE_INFINITY;
   /** How often each command was received, keyed by its encoding. */
   readonly seen = new Map<string, number>();
-  /** Called after every batch of commands. */
+  /** Callbacks that run after each batch of submitted commands is applied. */
   readonly applied = new Set<() => void>();
 
   constructor(definition: MarketDefinition, rules: number = latestRules) {
     this.#apply([{ kind: "found", rules, definition }]);
   }
 
-  /** Uses the latest rules from now on. Its replicas have to report them. */
+  /**
+   * Upgrades the market to the latest rules version. Front-ends learn of this only from a replica's next leadership
+   * notice.
+   */
   adopt(): void {
     this.#apply([{ kind: "adopt-rules", version: latestRules }]);
   }
 
-  /** Advances the market's time, and applies the commands that a leader adds to its ticks. */
+  /**
+   * Advances the market's time. For each second, applies a tick command and the other commands that a leader proposes
+   * with it.
+   */
   tick(seconds = 1): void {
     for (let left = seconds; left > 0; left--) {
       this.wallClock += 1_000;
@@ -98,12 +104,12 @@ export class FakeMarket {
     }
   }
 
-  /** Overrides limits of the current rules with values chosen by the test. */
+  /** Overrides limits in the market's business rules with values chosen by the test. */
   overrideRules(rules: Readonly<Record<string, number>>): void {
     this.#market.rules = { ...this.#market.rules, ...rules };
   }
 
-  /** What a replica reports about its rules. */
+  /** The market's rules version, as a replica reports it to front-ends. */
   get rules(): RulesNotice {
     return { version: this.#market.rules.version, earlierKeys: this.#market.earlierKeysUntil > 0 };
   }
@@ -167,7 +173,7 @@ export class FakeMarket {
     return { replies: replies.map(encodeReply), items };
   }
 
-  /** `at` is the position as of which orders are shown. */
+  /** Answers a query with encoded rows. Orders and holds are shown as they were at position `at`. */
   rows(
     query: Query,
     at = this.position,
@@ -293,33 +299,35 @@ export class FakeReplica {
   readonly #connections = new Set<Connection>();
   #listener: Listener | undefined;
   #notice = { term: 0, leader: undefined as number | undefined, leading: false };
-  /** The protocol version that the replica reports in its next notices. */
+  /** The protocol version that this replica reports in its leadership notices from now on. */
   protocol: number = latestProtocol;
   /** If true, the replica accepts submissions and queries but never answers. */
   silent = false;
-  /** Applies submissions and answers nothing, like a leader that fails with the entry committed. */
+  /**
+   * If true, the replica applies submissions but never answers them, like a leader that crashes just after committing.
+   */
   mute = false;
-  /** Answers only stale reads: partitioned, or still copying the state. */
+  /** If true, the replica answers only stale reads, as if it were partitioned or still copying the state. */
   lags = false;
   /** If set, the replica acts as if it had applied the log only up to this position when it returns orders and holds. */
   standsAt: Position | undefined;
   /** If true, the replica has no market yet, and refuses every query. */
   empty = false;
-  /** Refuses everything with this code. */
+  /** If set, the replica refuses every submission with this code. */
   refusal: FailureCode | undefined;
   /** Selects the commands whose replies are corrupted. */
   spoils: (command: Command) => boolean = () => false;
-  /** Grants leases, if it leads. */
+  /** The lease protocol of this replica. It grants leases only while the replica is the leader. */
   readonly leases = new FakeLeases();
   /** The number of submissions received, regardless of their outcome. */
   submissions = 0;
   questions = 0;
-  /** How many of `questions` asked for lists of orders. */
+  /** The number of read requests that asked for a list of orders. */
   lists = 0;
-  /** Answers lists of orders only when they are released. */
+  /** If true, queries for lists of orders stay unanswered until the test calls `releaseLists`. */
   holdsLists = false;
   readonly #held: (() => void)[] = [];
-  /** How many of `questions` required a barrier. */
+  /** The number of read requests that asked for the latest state, which only a leader can confirm (a barrier). */
   barriers = 0;
 
   constructor(market: FakeMarket, cluster: string) {
@@ -357,14 +365,14 @@ export class FakeReplica {
     return this.#listener.port;
   }
 
-  /** Tells every front-end who leads. */
+  /** Sets this replica's view of the term and the leader, and notifies every connected front-end. */
   lead(term: number, leader: number | undefined, leading: boolean): void {
     this.#notice = { term, leader, leading };
     this.leases.reign(leading ? term : undefined, this.#market.position);
     for (const connection of this.#connections) this.#notify(connection);
   }
 
-  /** Lists that were requested and are not answered yet. */
+  /** The number of withheld answers to list queries. See `holdsLists`. */
   get heldLists(): number {
     return this.#held.length;
   }
@@ -374,7 +382,7 @@ export class FakeReplica {
     for (const answer of this.#held.splice(0)) answer();
   }
 
-  /** Closes every connection, and accepts new ones. */
+  /** Closes all current connections. The replica keeps accepting new ones. */
   disconnect(): void {
     for (const connection of this.#connections) connection.close();
   }

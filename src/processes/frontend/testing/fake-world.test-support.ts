@@ -1,5 +1,6 @@
 /**
- * A front-end over real sockets, with fake replicas that have a real market. Shared by the front-end's tests.
+ * Test setup shared by the front-end's tests: a real front-end, connected over real sockets to fake replicas that run
+ * the real market logic in memory.
  */
 import assert from "node:assert/strict";
 import { connect } from "node:net";
@@ -39,7 +40,7 @@ export interface World {
   readonly port: number;
   readonly url: string;
   readonly events: ProcessEvent[];
-  /** The access log, if `config` has `hasAccessLog`. */
+  /** The records of the access log. Empty unless `config` sets `hasAccessLog`. */
   readonly requests: RequestRecord[];
   /** Sends a GET request. `path` is relative to the front-end's base URL. */
   get(path: string, init?: RequestInit): Promise<Answer>;
@@ -67,14 +68,20 @@ export interface WorldOptions {
   readonly restorations?: readonly Restoration[];
   /** Called with each replica before the front-end starts. */
   readonly prepare?: (replica: FakeReplica) => void;
-  /** Called when the front-end has begun to start. It may take long until it has a session. */
+  /**
+   * Called while the front-end is starting, before it has a session with the market. Lets a test send requests during
+   * that time.
+   */
   readonly starting?: (
     client: Pick<World, "get" | "post">,
     replicas: readonly FakeReplica[],
   ) => Promise<void>;
 }
 
-/** One front-end for all tests of the suite, or of the file, that calls this. It starts before the first one. */
+/**
+ * Starts one front-end with fake replicas for all tests of the calling suite or file. The returned object is filled in
+ * before the first test runs.
+ */
 export function shareWorld(options?: WorldOptions): World {
   const world = {} as World;
   before(async () => {
@@ -84,7 +91,7 @@ export function shareWorld(options?: WorldOptions): World {
   return world;
 }
 
-/** A front-end for one test. */
+/** Starts a front-end with fake replicas, and stops them when the test ends. */
 export async function worldFor(t: TestContext, options?: WorldOptions): Promise<World> {
   const world = await startWorld(options);
   t.after(() => world.close());
@@ -175,7 +182,10 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
   };
 }
 
-/** Resolves when the front-end's session acknowledgement has passed the request with this issued idempotency key. */
+/**
+ * Resolves when the front-end has told the market to forget the reply for this idempotency key, which the front-end
+ * generated. From then on the key is expired.
+ */
 export async function acknowledged({ market }: World, key: string): Promise<void> {
   const [, session, first, count = 1] = key
     .replace(/-[^-]*$/, "")
@@ -209,11 +219,11 @@ export interface Data {
   readonly engine: string;
   readonly status: string;
   readonly at: string;
-  /** A hold's id. */
+  /** In the reply about a hold: the hold's id. */
   readonly id: string;
   readonly expiresAt: string;
   readonly order: number;
-  /** An item's held units. */
+  /** In the reply about an item: the number of units that holds have reserved. */
   readonly held: number;
   readonly volume: number;
   /** The result of one order of a batch. */
@@ -237,7 +247,7 @@ export async function call(url: string, init?: RequestInit): Promise<Answer> {
   const response = await fetch(url, init);
   const text = await response.text();
   assert.ok(text.endsWith("}\n"), `no whole line of JSON: ${text.slice(-100)}`);
-  // An HTTP cache cannot know when stock changes.
+  // No reply may be cacheable, because an HTTP cache cannot know when stock changes.
   assert.equal(response.headers.get("cache-control"), "no-store");
   const body = JSON.parse(text) as Omit<Answer["body"], "list">;
   const list = Array.isArray(body.data) ? (body.data as readonly Data[]) : [];
@@ -253,7 +263,7 @@ export function post(url: string, body: unknown, headers: Record<string, string>
   });
 }
 
-/** The headers of a request with this idempotency key. */
+/** Returns the request headers that carry this idempotency key. */
 export const under = (key: string): Record<string, string> => ({ "idempotency-key": key });
 
 /** The reply's status, and the reason of its error. */

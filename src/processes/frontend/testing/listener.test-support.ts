@@ -1,4 +1,4 @@
-/** The front-end's listener with a test's own handlers. */
+/** Opens the front-end's real HTTP listener with request handlers that a test supplies. */
 import type { TestContext } from "node:test";
 import { httpLimits } from "../../../api/http/request/limits.ts";
 import { ClientConnections } from "../connections/client-connections.ts";
@@ -8,7 +8,10 @@ export interface TestListener extends HttpListener {
   readonly connections: ClientConnections;
 }
 
-/** Opens a listener that is closed after the test. `limits` replace those of `httpLimits` that are read when the listener opens. */
+/**
+ * Opens a listener, and closes it when the test ends. `limits` overrides values of `httpLimits`, but only those that
+ * the listener reads while it opens.
+ */
 export async function listenerFor(
   t: TestContext,
   handlers: Pick<ListenerOptions, "answer"> & Partial<ListenerOptions>,

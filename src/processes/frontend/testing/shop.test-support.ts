@@ -1,4 +1,7 @@
-/** Calls to a front-end over a fake replica, for the tests of products, uses, locations and baskets. */
+/**
+ * Helpers that send API requests to a front-end with a fake replica. Used by the tests of products, bundles, locations
+ * and baskets.
+ */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { type WorldOptions, worldFor } from "./fake-world.test-support.ts";
@@ -41,7 +44,7 @@ export async function shopFor(t: TestContext, options?: WorldOptions) {
   };
 }
 
-/** A body with these lines, each a name and a quantity. */
+/** Builds a request body with one order line for each item name and quantity. */
 export const linesOf = (units: Record<string, number>) => ({
   lines: Object.entries(units).map(([name, quantity]) => ({ name, quantity })),
 });

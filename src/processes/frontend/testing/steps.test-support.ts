@@ -1,7 +1,7 @@
 /** Generators for the steps of random event sequences in property tests. */
 import fc from "fast-check";
 
-/** A step of this kind, with random values for its fields. */
+/** Returns a fast-check generator of events with this `kind` and with random values for the given fields. */
 export function step<const Kind extends string, Fields extends object = object>(
   kind: Kind,
   fields?: { readonly [Name in keyof Fields]: fc.Arbitrary<Fields[Name]> },
@@ -9,7 +9,7 @@ export function step<const Kind extends string, Fields extends object = object>(
   return fc.record({ kind: fc.constant(kind), ...fields }) as fc.Arbitrary<{ readonly kind: Kind } & Fields>;
 }
 
-/** Gives a step its weight in `fc.oneof`. */
+/** Pairs a generator with its weight, in the form that `fc.oneof` expects. */
 export function weighted<T>(weight: number, arbitrary: fc.Arbitrary<T>) {
   return { weight, arbitrary };
 }

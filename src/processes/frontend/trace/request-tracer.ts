@@ -1,6 +1,6 @@
 /**
- * A front-end's part of `watch --requests`: chooses the requests to trace, and reports what they and the log do to the cache.
- * While nobody watches, the overhead per request is one flag check.
+ * The front-end's part of `bazaar watch --requests`: chooses which requests to trace, and reports how requests and log
+ * entries change the cache. While nobody watches, the overhead per request is one flag check.
  */
 
 import type { ItemReadResult } from "../../../api/http/reads/item-read.ts";
@@ -16,12 +16,18 @@ import {
   publicPagePrefix,
 } from "../cache/reply-cache.ts";
 
-/** After a quiet time, `burst` requests in a row are traced. Under load, `perSecond` of them are. */
+/**
+ * Rate limit for tracing: up to `burst` requests in a row after a quiet period, and `perSecond` requests per second
+ * under load.
+ */
 export const traceLimits = { burst: 60, perSecond: 5 } as const;
 
 const reportSkippedEveryMs = 1_000;
 
-/** A token bucket with the size and rate of `traceLimits`. */
+/**
+ * Returns a function that says whether to trace the next event. It is a token bucket with the size and rate of
+ * `traceLimits`.
+ */
 function createSampler(now: () => number): () => boolean {
   const { burst, perSecond } = traceLimits;
   let tokens = 0;
@@ -36,7 +42,10 @@ function createSampler(now: () => number): () => boolean {
   };
 }
 
-/** The topic is taken from a row, so that it is the market's text and not the client's. */
+/**
+ * Summarises a cached item or page for a trace. A page's topic is taken from one of its rows, so that traces show the
+ * market's text and never text from a client.
+ */
 function summaryOf({ key, content: { rows } }: CachedValue): ReadSummary {
   const [row] = rows;
   if (typeof key === "number" && row !== undefined) return { name: row.name, quantity: row.quantity };
@@ -51,7 +60,7 @@ export interface RequestTracerHost {
   readonly process: Pick<ProcessHost, "emit" | "tracesRequests">;
   /** Monotonic milliseconds. */
   now(): number;
-  /** Whether a traced request waits for the leader. */
+  /** Whether any traced request has submitted a command that the leader has not answered yet. */
   hasTracedCommands(): boolean;
   cachedAt(url: string): Pick<CacheSlot<unknown>, "key" | "content"> | undefined;
 }
@@ -60,12 +69,14 @@ export class RequestTracer implements CacheObserver {
   readonly #host: RequestTracerHost;
   readonly #samplesRequest: () => boolean;
   readonly #samplesCacheChange: () => boolean;
-  /** The values that were evicted, keyed by the content that took their place. */
+  /** Maps a newly cached value to the values that were evicted to make room for it. */
   readonly #evicted = new WeakMap<ItemReadResult, readonly CachedValue[]>();
   #traced = 0;
   #skipped = 0;
   #reportedMs = 0;
-  /** The position of the last invalidation that was reported. */
+  /**
+   * The position of the last cache invalidation that was traced. Only the refill at that same position is traced too.
+   */
   #invalidatedAt: Position | undefined;
 
   constructor(host: RequestTracerHost) {
@@ -78,7 +89,10 @@ export class RequestTracer implements CacheObserver {
     return this.#host.process.tracesRequests === true;
   }
 
-  /** Call this once for each request. Returns `undefined` if it is not traced. */
+  /**
+   * Decides whether to trace a new request, and returns its trace, or `undefined` if it is not traced. Call this once
+   * per request.
+   */
   begin(): TracedRequest | undefined {
     if (!this.isActive) return undefined;
     if (!this.#samplesRequest()) {
@@ -94,7 +108,7 @@ export class RequestTracer implements CacheObserver {
 
   end(trace: TracedRequest, logged: LoggedRequest, record: RequestRecord, url: string): void {
     const { method, route = "(no route)", status, reason, cache } = record;
-    // A prepared reply is sent without a route, and so without a call of `itemsRead`.
+    // A cache hit on the fast path runs no route handler, so nothing has called `itemsRead` for it yet.
     const slot = cache === "hit" && logged.route === undefined ? this.#host.cachedAt(url) : undefined;
     if (slot?.content !== undefined) this.itemsRead(trace, "hit", slot.key, slot.content);
     trace.step({
@@ -125,7 +139,8 @@ export class RequestTracer implements CacheObserver {
   }
 
   invalidated(position: Position, values: readonly CachedValue[]): void {
-    // The entry may also hold a request that another front-end traces.
+    // Even without a traced write of its own, this front-end reports a sample of invalidations: the entry may contain a
+    // request that another front-end traces.
     if (!this.#host.hasTracedCommands() && !this.#samplesCacheChange()) return;
     this.#invalidatedAt = position;
     this.#host.process.emit({ kind: "cache-invalidated", position, replies: excerpt(values, summaryOf) });

@@ -13,7 +13,7 @@ type Bodies = ReturnType<BatchWindowHost["waitingBodies"]>;
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** A window with a clock that the test sets. */
+/** Creates a `BatchWindow` with a clock that the test sets. */
 function createWindow(waiting: Bodies = []) {
   const clock = { nowMs: 0 };
   const changes = new ChangeMonitor();
@@ -25,7 +25,10 @@ function createWindow(waiting: Bodies = []) {
   return { clock, changes, window };
 }
 
-/** Submits parts of a batch one after another, each of which takes `partMs`. Returns when each was submitted. */
+/**
+ * Submits the parts of a batch one after another; each takes `partMs`. Returns the time at which each part was
+ * submitted.
+ */
 async function submitParts(
   { clock, changes, window }: ReturnType<typeof createWindow>,
   batch: AdmittedBatch,
@@ -50,7 +53,7 @@ async function submitParts(
   return submittedMs;
 }
 
-test("batches take turns submitting parts until the window is full, and continue as parts are answered", async () => {
+test("parts of batches are admitted in arrival order until the limit on work in flight is reached, and again as parts are answered", async () => {
   const { window } = createWindow();
   const batch = window.begin(3 * windowWork, 0);
   const entered: string[] = [];
@@ -74,7 +77,7 @@ test("batches take turns submitting parts until the window is full, and continue
   assert.deepEqual(entered, ["a", "b", "c", "d"]);
 });
 
-test("new batches are refused while too much work is in flight, and the window knows when it is idle", () => {
+test("the batch window reports full when unanswered batches exceed its work limit, and idle when all have ended", () => {
   const { window } = createWindow();
   const first = window.begin(batchLimits.admittedWork - 1, 0);
   assert.deepEqual([window.full, window.idle], [false, false]);
@@ -134,7 +137,7 @@ test("a throttled batch meets its deadline, even if other large batches are queu
   }
 });
 
-test("queued batches do not shorten the throttling pauses, unless a client has given up waiting", async () => {
+test("queued batches do not shorten the throttling pauses of the running batch, unless a client has given up waiting", async () => {
   const waiting = { bytes: 4_000_000, startedMs: 0 };
   const endMs = async (others: Bodies, hurries: boolean) => {
     const world = createWindow(others);
@@ -146,7 +149,7 @@ test("queued batches do not shorten the throttling pauses, unless a client has g
   assert.ok((await endMs([waiting, waiting], true)) < orderTimes.deadlineMs / 3);
 });
 
-test("a batch gets extra time for having waited, unless the market failed to answer meanwhile", () => {
+test("a batch's deadline is extended by its time in the queue, unless the market left a request unanswered during that time", () => {
   const { clock, window } = createWindow();
   clock.nowMs = 5_000;
   window.markUnanswered();
@@ -154,7 +157,7 @@ test("a batch gets extra time for having waited, unless the market failed to ans
   assert.equal(window.begin(1, 6_000, 9_000).deadlineMs, 19_000);
 });
 
-test("waiting behind other large bodies postpones a batch's deadline, by 17 seconds at most", () => {
+test("waiting behind other large requests postpones a batch's deadline by at most 17 seconds", () => {
   const { window } = createWindow();
   assert.deepEqual(
     [1_000, 6_000, 50_000].map((turnMs) => window.begin(1, 1_000, turnMs).deadlineMs),
@@ -170,7 +173,7 @@ test("single-part batches are not throttled while single writes stay fast", asyn
   assert.deepEqual([await submitOne(), await submitOne()], [[20], [30 + 10 * pacingLimits.pauseFactor]]);
 });
 
-test("the work of a batch that is not parsed yet is not underestimated", () => {
+test("the work estimated from the size of an unparsed batch is at least its actual work, and less than 30 % above it", () => {
   const { ordersPerBatch } = requestLimits;
   const line = { id: 1, quantity: 1 };
   const bodies = [

@@ -1,7 +1,8 @@
 /**
- * Limits how much work of all batches is submitted and not yet answered. The leader executes submissions in
- * order, and a single order must not wait behind ten thousand orders of somebody else. So batches are
- * submitted in parts, and take turns. Each part is a step of background work (lib/pacing.ts). All amounts are in units of work
+ * Flow control for batches of orders: limits how much of their work is submitted to the leader and not yet answered.
+ * The leader executes submissions in order, and a single order must not wait behind somebody else's ten thousand
+ * orders. So batches are submitted in parts, and take turns. Each part is paced as one step of background work
+ * (lib/pacing.ts). All amounts are in units of *work*, the estimated cost of applying a command
  * (market/values/work.ts).
  */
 import { setImmediate, setTimeout } from "node:timers/promises";
@@ -16,16 +17,21 @@ export interface BatchWindowHost {
   /** Monotonic milliseconds. */
   now(): number;
   readonly changeMonitor: ChangeMonitor;
-  /** The large bodies that will be parsed when the batches in progress are answered, in this order. */
+  /** Returns the large request bodies that are queued to be parsed after the batches in progress, in queue order. */
   waitingBodies(): readonly { readonly bytes: number; readonly startedMs: number }[];
 }
 
-/** The deadline of a batch whose request came at `startedMs`, and whose body began to be read at `turnMs`. */
+/**
+ * Returns the deadline of a batch whose request arrived at `startedMs`, and whose body left the queue at `turnMs`. Time
+ * in the queue extends the deadline, up to a limit.
+ */
 function deadlineOf(startedMs: number, turnMs: number): number {
   return Math.min(turnMs, startedMs + batchLimits.queuedMsMax) + orderTimes.deadlineMs;
 }
 
-/** An upper bound of the work in a body that is not parsed yet. */
+/**
+ * Returns an upper bound on the work (the cost of applying the orders) of an unparsed batch with a body of this size.
+ */
 export function estimateWork(bodyBytes: number): number {
   const lines = bodyBytes / '{"id":1,"quantity":1},'.length;
   return Math.min(lines, requestLimits.ordersPerBatch) * orderWork({ lines: [] }) + lines;
@@ -34,7 +40,7 @@ export function estimateWork(bodyBytes: number): number {
 export class BatchWindow implements BatchScheduler {
   readonly #host: BatchWindowHost;
   readonly #pacer: Pacer;
-  /** The total work of all unanswered batches. */
+  /** The total work (estimated cost to apply) of all batches that have begun and are not answered yet. */
   #admittedWork = 0;
   readonly #batches = new Set<AdmittedBatch>();
   readonly #waiting: { readonly work: number; readonly admit: () => void }[] = [];
@@ -83,8 +89,9 @@ export class BatchWindow implements BatchScheduler {
   }
 
   /**
-   * Call this when a client abandons its batch, which it may send again, and when this process stops. For
-   * `hurryMs`, pauses are planned as if no batch got extra time for waiting behind other large bodies.
+   * Speeds up throttled batches for the next `hurryMs`: their pauses are planned as if queueing did not extend any
+   * deadline. Call this when this process stops, and when a client abandons its batch, since the client may send it
+   * again.
    */
   hurry(): void {
     this.#hurriesUntilMs = this.#host.now() + batchLimits.hurryMs;
@@ -114,7 +121,7 @@ export class BatchWindow implements BatchScheduler {
     this.tick(nowMs);
   }
 
-  /** Admits the parts that may start. To be called every few milliseconds. */
+  /** Admits the waiting batch parts that the pacer allows to start now. Call this every few milliseconds. */
   tick(nowMs: number): void {
     while (this.#pacer.mayStart(nowMs)) {
       const next = this.#waiting.shift();
@@ -124,7 +131,10 @@ export class BatchWindow implements BatchScheduler {
     }
   }
 
-  /** Batches in progress take turns and end at about the same time, so they count as one. */
+  /**
+   * Lists the remaining batch work and its deadlines, for the pacer. Batches in progress take turns and finish at about
+   * the same time, so they are listed as one entry.
+   */
   #unfinished(nowMs: number): readonly UnfinishedWork[] {
     const begun = [...this.#batches].filter(({ unfinishedWork }) => unfinishedWork > 0);
     const queue = [

@@ -47,10 +47,11 @@ describe("an order", () => {
     world.market.submit([encodeCommand({ kind: "acknowledge", session, below: 1_000_000, open: [] })]);
   }
 
-  test("whose reply is damaged has an unknown outcome, which a retry with its key resolves, however much later", async () => {
+  test("whose reply is corrupted fails with 504, and a retry with its idempotency key gets the real reply, even much later", async () => {
     const orders = [boar, { name: "nix", quantity: 1 }];
     const unknown = await spoiled(() => world.post("/orders", boar));
-    // The key of an answered order stays valid until the next acknowledgement. Waiting for one now leaves a full second.
+    // A generated idempotency key expires at the front-end's next acknowledgement to the market. Wait for one now, so
+    // that the keys below stay valid for a full second.
     await acknowledged(world, keyOf(await world.post("/orders", boar)));
     const answered = await world.post("/orders", boar);
     const batch = await world.post("/orders/batch", { orders });
@@ -70,7 +71,7 @@ describe("an order", () => {
     assert.ok(!world.events.some(({ kind }) => kind === "peer-lost"));
   });
 
-  test("in a batch is replayed for the batch's idempotency key while another order's outcome is unknown", async () => {
+  test("in a batch with one unknown outcome is replayed unchanged when the batch is retried with its idempotency key", async () => {
     const orders = [fish, boar, { ...fish, quantity: 2 }];
     const first = await spoiled(() => world.post("/orders/batch", { orders }));
     const reasons = ({ body }: Answer) => body.list.map(({ error }) => error?.reason);
@@ -81,7 +82,7 @@ describe("an order", () => {
     for (const i of [0, 2]) assert.deepEqual(again.body.list[i], first.body.list[i]);
   });
 
-  test("that is too old for its session was not executed if it was sent only once", async () => {
+  test("fails with 503 and no effect if the market has forgotten the front-end's session and the order was sent only once", async () => {
     forgetSession();
     const before = [world.market.orders.length, openSessions().length] as const;
     const refused = await world.post("/orders", fish);
@@ -91,7 +92,7 @@ describe("an order", () => {
     assert.equal((await world.post("/orders", fish)).status, 200);
   });
 
-  test("that is too old for its session has an unknown outcome if an earlier attempt may have been executed", async () => {
+  test("fails with 504 if the market has forgotten the front-end's session and an earlier attempt may have been executed", async () => {
     const replica = present(world.replicas[0], "the leader");
     const before = world.market.orders.length;
     replica.mute = true;
@@ -106,7 +107,7 @@ describe("an order", () => {
     assert.equal(world.market.orders.length, before + 1);
   });
 
-  test("is looked up within one deadline, however many replicas are asked", async () => {
+  test("look-up fails with 503 after one read deadline if the replica is silent", async () => {
     const replica = present(world.replicas[0], "the leader");
     replica.silent = true;
     const startMs = performance.now();
@@ -120,7 +121,7 @@ describe("an order", () => {
   });
 });
 
-test("an idempotency key stays valid after an unknown outcome, and is released if it was never sent to the client", () => {
+test("a generated idempotency key stays valid after a 504, but is released after a 503 that did not reveal it to the client", () => {
   const session = new Session(sessionId(1), 0);
   const unavailable = { kind: "problem", problem: notSubmitted.withoutKey, replayed: false } as const;
   const firstSequence = session.allocate(3);
@@ -131,7 +132,7 @@ test("an idempotency key stays valid after an unknown outcome, and is released i
   assert.deepEqual(session.acknowledge(0, true)?.open, [firstSequence]);
 });
 
-test("a front-end keeps its connection and opens another session if the reply to opening a session is damaged", async (t) => {
+test("if the reply to open-session is corrupted, a front-end tries again on the same connection", async (t) => {
   let spoilt = 0;
   const world = await worldFor(t, {
     prepare: (replica) => {
@@ -142,7 +143,7 @@ test("a front-end keeps its connection and opens another session if the reply to
   assert.ok(!world.events.some(({ kind }) => kind === "peer-lost"));
 });
 
-test("a front-end reports that it knows no leader yet, and queues orders with an idempotency key until there is one", async (t) => {
+test("a starting front-end without a leader answers 503, but queues orders that have an idempotency key until a leader appears", async (t) => {
   let early: Promise<Answer> | undefined;
   const world = await worldFor(t, {
     catalogs: 1,
@@ -150,7 +151,8 @@ test("a front-end reports that it knows no leader yet, and queues orders with an
     starting: async ({ get, post }, [replica]) => {
       let ready: Answer | undefined;
       while (ready === undefined) ready = await get("/readyz").catch(() => undefined); // it may not listen yet
-      // Whether the market supports skus is not known either.
+      // Look-ups by SKU fail too, because the front-end does not know yet whether the market's rules version supports
+      // SKUs.
       const skus = [await get("/stocks?sku=0001"), await get("/stocks?sku=0001&consistency=stale")];
       for (const answer of [ready, ...skus]) {
         assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);

@@ -1,4 +1,4 @@
-/** Tests idempotency keys whose answers were recorded under an earlier version of the rules. */
+/** Tests idempotency keys whose replies were stored under an earlier version of the market's rules. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { chosenKeyIds } from "../../../api/http/writes/idempotency-keys.ts";
@@ -7,10 +7,11 @@ import { statusAndReason, under, worldFor } from "../testing/fake-world.test-sup
 
 const fish = { name: "FishCo", quantity: 1 };
 
-test("answers recorded under rules version 1 are still replayed under later rules", async (t) => {
+test("replies stored for idempotency keys under rules version 1 are still replayed after the market adopts the latest rules", async (t) => {
   const world = await worldFor(t, { rules: 1 });
   const { market, replicas } = world;
-  // These items were added before the rules normalised text, so a retry is matched by the original text.
+  // Rules version 1 does not normalise item names. So a retry of these requests must be matched by the original,
+  // unnormalised name.
   const items = ["Two  spaces ", "Un\u200bseen"].map((name) => ({ name, priceMinor: 1, quantity: 1 }));
   for (const [i, item] of items.entries()) {
     const ids = chosenKeyIds({ text: `item-${i}`, quoted: false }, "single", {
@@ -38,7 +39,7 @@ test("answers recorded under rules version 1 are still replayed under later rule
   for (const [i, item] of items.entries()) {
     const again = await world.post("/stocks", item, under(`item-${i}`));
     assert.deepEqual([again.status, again.body.data?.name], [200, item.name]);
-    // Without the key, the request adds a new item, whose text is normalised or refused.
+    // Without its idempotency key, the same request counts as new, so the name is normalised or refused.
     assert.deepEqual(
       statusAndReason(await world.post("/stocks", item)),
       i === 0 ? [200, undefined] : [400, "malformed"],

@@ -1,4 +1,7 @@
-/** A front-end that fails while it handles a change tells the client the key with which to ask again. */
+/**
+ * Tests that a front-end that hits a bug while handling a write replies 500 with an idempotency key, so that the client
+ * can retry safely.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
@@ -49,7 +52,7 @@ const cases = [
 
 for (const [what, path, body, plant] of cases) {
   for (const own of [undefined, "mine"]) {
-    test(`the 500 for ${what} has ${own ? "the client's" : "a new"} idempotency key, with which a retry takes effect once`, async (t) => {
+    test(`the 500 reply for ${what} carries ${own ? "the client's" : "a new"} idempotency key, and a retry with that key places the order only once`, async (t) => {
       const world = await worldFor(t, { token: "secret" });
       const fatal = catchFatal(t);
       plant(t);
@@ -64,12 +67,12 @@ for (const [what, path, body, plant] of cases) {
   }
 }
 
-test("the 500 for an order that bypasses Node's server includes an idempotency key", async (t) => {
+test("the 500 reply for an order on the fast path, which bypasses Node's HTTP server, carries an idempotency key", async (t) => {
   const world = await worldFor(t);
   catchFatal(t);
   const socket = connect(world.port, "127.0.0.1");
   t.after(() => socket.destroy());
-  // The first request of a connection always goes to Node's server.
+  // Send a harmless request first, so that the order arrives on an established, idle connection.
   socket.write("GET /livez HTTP/1.1\r\nHost: x\r\n\r\n");
   await once(socket, "data");
   let reply = "";

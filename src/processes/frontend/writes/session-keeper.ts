@@ -1,7 +1,8 @@
 /**
- * Keeps a session with the market open: opens it, acknowledges delivered answers, and opens a new one when
- * the market has forgotten it or too many of its sequences are open. The old session is not acknowledged any
- * more, because its clients may still come back.
+ * Keeps a front-end's session with the market open. Opens the session, and acknowledges the replies that reached their
+ * clients, so that the market may forget them. Opens a new session when the market has forgotten the old one, or when
+ * it must keep too many replies of the old one for possible retries. A replaced session is never acknowledged again,
+ * because its clients may still retry.
  */
 
 import { tryReadReply } from "../../../api/http/reads/decoding.ts";
@@ -21,7 +22,7 @@ export class SessionKeeper implements SessionSource {
   #opening = false;
   #acknowledging = false;
 
-  /** `opened` is called for every new session. */
+  /** The callback `opened` is called with the id of every new session. */
   constructor(replicas: Submitter, opened: (session: SessionId) => void) {
     this.#replicas = replicas;
     this.#opened = opened;
@@ -35,14 +36,17 @@ export class SessionKeeper implements SessionSource {
     if (this.#session?.id === id) this.#session = undefined;
   }
 
-  /** Opens a session, or sends an acknowledgement if one is due. */
+  /**
+   * Opens a session if there is no usable one. Otherwise acknowledges delivered replies to the market, if that is due.
+   */
   tick(nowMs: number): void {
     if (this.#session === undefined || this.#session.isExhausted) this.#open(nowMs);
     else this.#acknowledge(nowMs, this.#session, false);
   }
 
   /**
-   * Sends the last acknowledgement before the process ends. Returns true when nothing is left to acknowledge.
+   * Acknowledges the remaining delivered replies to the market before the process exits. Call it repeatedly: it returns
+   * true when nothing is left to acknowledge.
    */
   finish(nowMs: number): boolean {
     if (this.#session?.hasUnacknowledged === true) this.#acknowledge(nowMs, this.#session, true);

@@ -14,7 +14,7 @@ import { SessionKeeper } from "./session-keeper.ts";
 const id = sessionId(7);
 const { acknowledgeMs, acknowledgeEvery, refreshMs } = sessionLimits;
 
-/** A session that has allocated the given number of sequences. */
+/** Creates a session that has already allocated this many sequence numbers. */
 function sessionWith(sequences: number): Session {
   const session = new Session(id, 0);
   session.allocate(sequences);
@@ -26,8 +26,8 @@ const acknowledge = (below: number, ...open: readonly number[]) => {
   return { kind: "acknowledge", session: id, below, open };
 };
 
-describe("a session", () => {
-  test("acknowledges answers after a delay, at once if there are many, and periodically even if there are none", () => {
+describe("a front-end's session", () => {
+  test("acknowledges delivered replies after a delay, at once if there are many, and periodically even if there are none", () => {
     const session = sessionWith(acknowledgeEvery + 2);
     assert.equal(session.acknowledge(acknowledgeMs), undefined);
     session.markDelivered(1);
@@ -39,7 +39,7 @@ describe("a session", () => {
     assert.ok(session.acknowledge(acknowledgeMs + 1 + refreshMs));
   });
 
-  test("keeps an answer if its outcome was reported as unknown, or its client retries before the acknowledgement", () => {
+  test("asks the market to keep a reply if its outcome was reported as unknown, or if its client retried before the acknowledgement", () => {
     const session = sessionWith(3);
     session.keepAnswer(1);
     for (const sequence of [2, 3]) session.markDelivered(sequence);
@@ -47,12 +47,12 @@ describe("a session", () => {
     for (let i = 0; i < 2; i++) {
       assert.deepEqual(session.acknowledge(0, true), acknowledge(4, 1, 2));
       session.keepAnswer(1);
-      // This sequence was already acknowledged as finished, so its answer can no longer be kept.
+      // The market was already told to forget the reply to sequence number 3, so this call has no effect.
       session.keepAnswer(3);
     }
   });
 
-  test("sends valid acknowledgements until too many open sequences exhaust it, and none afterwards", () => {
+  test("is exhausted, and stops acknowledging, once the market must keep too many of its replies for retries", () => {
     for (const wereAnswered of [false, true]) {
       const session = sessionWith(sessionLimits.open);
       const sequences = numbers(1, sessionLimits.open);
@@ -70,7 +70,7 @@ describe("a session", () => {
     }
   });
 
-  test("soon repeats a lost acknowledgement, even an empty one", () => {
+  test("repeats a lost acknowledgement after the usual short delay, even if it contained nothing new", () => {
     const session = sessionWith(1);
     session.markDelivered(1);
     const laterMs = 2 * acknowledgeMs + refreshMs;
@@ -82,7 +82,7 @@ describe("a session", () => {
     assert.deepEqual(session.acknowledge(laterMs + acknowledgeMs), acknowledge(2));
   });
 
-  test("acknowledges only answers that were delivered before the first gap and not retried, for any order of events", () => {
+  test("under random events, acknowledges sequence numbers only up to the first unanswered one, and lists those whose replies must be kept", () => {
     const ends = fc.array(fc.tuple(fc.integer({ min: 1, max: 31 }), fc.boolean()), { maxLength: 60 });
     fc.assert(
       fc.property(ends, (course) => {
@@ -109,7 +109,7 @@ describe("a session", () => {
 /** A session keeper with an outbox whose leader answers when the test says so. */
 class World {
   readonly #outbox = new Outbox<OnSettled>(0);
-  /** The kinds of the commands that were sent to the leader. */
+  /** The `kind` of each command that the session keeper has submitted. */
   sent: string[] = [];
   readonly opened: number[] = [];
   readonly keeper: SessionKeeper;
@@ -132,7 +132,7 @@ class World {
     return this.keeper.session ?? assert.fail("no session");
   }
 
-  /** The leader's answer to the latest command. */
+  /** Delivers this reply from the leader to the most recently submitted command. */
   reply(nowMs: number, reply: Uint8Array): void {
     this.#outbox.flush(nowMs, () => true);
     const settlement = this.#outbox.result(nowMs, 1, {
@@ -143,7 +143,7 @@ class World {
     settlement?.pending.request(settlement, nowMs);
   }
 
-  /** The leader is silent for so long that everything in flight fails. */
+  /** Simulates a silent leader: fails every submission whose deadline has passed by `nowMs`. */
   silence(nowMs: number): void {
     this.#outbox.flush(nowMs, () => true);
     for (const settlement of this.#outbox.tick(nowMs)) settlement.pending.request(settlement, nowMs);
@@ -157,8 +157,8 @@ class World {
   }
 }
 
-describe("a session's keeper", () => {
-  test("replaces an exhausted session instead of acknowledging it, and sends nothing until the new one is open", () => {
+describe("the session keeper", () => {
+  test("replaces an exhausted session, and sends only open-session commands until the new one is open", () => {
     const world = new World();
     world.open(0);
     const first = world.session.allocate(sessionLimits.open);
@@ -178,7 +178,7 @@ describe("a session's keeper", () => {
     assert.deepEqual(world.sent, ["acknowledge"]);
   });
 
-  test("repeats a lost acknowledgement, even if nothing else happens", () => {
+  test("resends an acknowledgement that timed out, even if there are no new requests", () => {
     const world = new World();
     world.open(0);
     world.session.markDelivered(world.session.allocate());
@@ -191,7 +191,7 @@ describe("a session's keeper", () => {
     assert.deepEqual(world.sent, ["acknowledge", "acknowledge"]);
   });
 
-  test("ignores a damaged reply, and opens a session with another command", () => {
+  test("ignores a corrupted reply to open-session, and tries again", () => {
     const world = new World();
     world.keeper.tick(0);
     world.reply(0, new Uint8Array([255]));

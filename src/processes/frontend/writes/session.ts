@@ -1,10 +1,10 @@
 /**
- * A front-end's session with the market. It allocates sequence numbers, and knows which of them are finished, so
- * that the market may forget their answers.
+ * A front-end's session with the market. It gives each request a sequence number, and tracks which requests are
+ * finished, so that the market may forget their stored replies.
  *
- * A sequence is *finished* when its answer was delivered. It stays *open* if its client was told "outcome
- * unknown" or came back with the key: that client may miss the next reply too, and nothing tells us that a
- * reply arrived.
+ * A sequence number is *finished* when its reply was delivered. It stays *open* if its client was told "outcome
+ * unknown" or has retried with the idempotency key. Such a client may miss the next reply too, and the front-end cannot
+ * know whether a reply arrived.
  */
 
 import { sessionLimits } from "../../../api/http/request/limits.ts";
@@ -15,12 +15,15 @@ import type { SessionId } from "../../../lib/units.ts";
 export class Session implements OpenSession {
   readonly id: SessionId;
   #next = 1;
-  /** Every sequence below this number is finished or open. */
+  /** Every sequence number below this one has ended: its reply was delivered, or must be kept for retries (`#open`). */
   #endedBelow = 1;
-  /** The sequences at or above `#endedBelow` that are finished or open. */
+  /** The sequence numbers at or above `#endedBelow` that ended out of order. */
   readonly #ended = new Set<number>();
   readonly #open = new Set<number>();
-  /** The limit in the last acknowledgement. Below it, the market keeps only what was open then. */
+  /**
+   * The `below` value of the last acknowledgement. Under this sequence number, the market keeps only the replies that
+   * the acknowledgement listed as open.
+   */
   #acknowledgedBelow = 1;
   #endedSinceAcknowledgement = 0;
   #acknowledgedMs: number;
@@ -36,7 +39,10 @@ export class Session implements OpenSession {
     return first;
   }
 
-  /** Whether so many sequences are open that a new session must replace this one. */
+  /**
+   * Whether the market must keep so many of this session's replies for retries that a new session must replace this
+   * one.
+   */
   get isExhausted(): boolean {
     return this.#open.size >= sessionLimits.open;
   }
@@ -62,14 +68,17 @@ export class Session implements OpenSession {
     while (this.#ended.size > 0 && this.#ended.delete(this.#endedBelow)) this.#endedBelow++;
   }
 
-  /** Whether any finished sequences still need to be, and can be, acknowledged to the market. */
+  /**
+   * Whether some requests have ended since the last acknowledgement to the market. Always false for an exhausted
+   * session, which sends no more acknowledgements.
+   */
   get hasUnacknowledged(): boolean {
     return this.#endedSinceAcknowledgement > 0 && !this.isExhausted;
   }
 
   /**
-   * The acknowledgement to be submitted now, if one is due. An exhausted session returns none, so no acknowledgement lists
-   * more than `sessionLimits.open` sequences.
+   * Returns the `acknowledge` command to submit now, if one is due. It lets the market forget delivered replies. An
+   * exhausted session returns none, so no command lists more than `sessionLimits.open` sequence numbers.
    */
   acknowledge(nowMs: number, force = false): CommandOf<"acknowledge"> | undefined {
     if (this.isExhausted) return undefined;
@@ -89,7 +98,8 @@ export class Session implements OpenSession {
   }
 
   /**
-   * The last acknowledgement may not have reached the market. Another one, which includes it, is due soon.
+   * Call this if the last acknowledgement may not have reached the market. It makes another one due soon, which covers
+   * the same requests.
    */
   acknowledgementLost(): void {
     this.#endedSinceAcknowledgement++;
