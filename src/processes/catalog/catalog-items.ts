@@ -1,6 +1,7 @@
 /**
- * The items of a catalog: the fields that queries search, and the others as plain numbers. An item with ordinary
- * texts takes about 300 bytes. Keeping its encoded row as well would double that.
+ * How a catalog stores items in memory: it keeps the fields that queries search, and the remaining fields as plain
+ * numbers. An item with texts of ordinary length takes about 300 bytes. Keeping its encoded row as well would double
+ * that.
  */
 
 import { DecodeError } from "../../lib/bytes.ts";
@@ -28,7 +29,10 @@ export type CatalogItem = NamedItem & { -readonly [Name in keyof NumericFields]:
 
 export type CatalogItems = ItemTable<CatalogItem>;
 
-/** Encodings treat an undefined field like an absent one. */
+/**
+ * Views a catalog item as a row of the items table. The cast is safe because the row codecs treat an undefined field
+ * like an absent one.
+ */
 export const catalogRow = (item: CatalogItem): ItemRow => item as ItemRow;
 
 function addRow(table: CatalogItems, row: ItemRow): void {
@@ -64,8 +68,8 @@ export function appendRows(table: CatalogItems, rows: readonly ItemRow[]): void 
 }
 
 /**
- * Adds or updates items. Each row must be of an existing item or of the next new one. Otherwise throws `DecodeError`
- * and leaves the table unchanged.
+ * Adds or updates items. Each row must have the id of an existing item, or the next unused id. Otherwise throws
+ * `DecodeError` and leaves the table unchanged.
  */
 export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void {
   checkNames(table, rows);

@@ -1,6 +1,7 @@
 /**
- * Answers read requests from a catalog's items, at the position that its feed has reached. A catalog has no orders
- * and cannot know the latest state. It refuses such requests with `not-leader`, so that the front-end asks a replica.
+ * Answers read requests from a catalog's items, at the position that its change feed has reached. A catalog stores no
+ * orders and cannot know whether its state is the latest. So it refuses requests for orders or for the latest state
+ * with `not-leader`, and the front-end then asks an order replica.
  */
 
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -33,7 +34,7 @@ export function createReadHost(): CatalogReadHost {
   };
 }
 
-/** A character that occurs in no text: a search for it examines all items. */
+/** A character that occurs in no item's text, so a search for this character has to examine every item. */
 const unmatchable = "\uffff";
 
 /**

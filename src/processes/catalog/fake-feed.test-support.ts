@@ -1,6 +1,6 @@
 /**
- * A fake order replica that serves only the change feed: it sends a history over a real socket. Several can share one
- * history, and a test can make each of them fall silent or fail.
+ * A fake order replica that serves only the change feed: it sends the entries of a `History` over a real socket.
+ * Several fakes can share one history, and a test can make each fake fall silent or fail.
  */
 
 import type { ServiceAddress } from "../../lib/net/address.ts";
@@ -24,7 +24,7 @@ export class FakeFeed {
   silent = false;
   /** Whether this replica asks catalogs for the positions that their readers wait for. Older versions do not. */
   asksForAwaited = true;
-  /** The awaited positions that catalogs have reported. */
+  /** The positions that catalogs have reported their readers to be waiting for. */
   readonly awaited: number[] = [];
 
   private constructor(history: History, cluster: string, id: number) {
@@ -55,7 +55,7 @@ export class FakeFeed {
     return this.#followers.size;
   }
 
-  /** Sends the last entry of the history. */
+  /** Sends the history's last entry to every connected catalog, unless this fake is silent. */
   tell(): void {
     if (this.silent) return;
     const change = this.#history.change(this.#history.last.index);

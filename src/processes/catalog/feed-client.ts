@@ -26,22 +26,22 @@ import {
 export interface FeedClientOptions {
   /** The order replicas, at least one. */
   readonly orders: readonly ServiceAddress[];
-  /** Index of the replica to follow first. */
+  /** Index in `orders` of the replica to follow first. */
   readonly first: number;
   readonly hello: Hello;
   readonly silenceMs: number;
   /**
-   * Called with the state to serve from now on. `from` is the replica whose feed it comes from, if that has changed.
-   * The next call changes the state object in place.
+   * Called with the state that the catalog must serve from now on. `from` is set only if the state now comes from a
+   * different feed, and names that feed's replica. The state object is mutated in place between calls.
    */
   readonly onAdvanced: (state: FeedState, from: ServiceAddress | undefined) => void;
 }
 
-/** How often to check for silence within `silenceMs`. */
+/** The number of times per `silenceMs` that the client checks whether the replica has fallen silent. */
 const checksPerSilence = 4;
 
 export class FeedClient {
-  /** Which front-ends the catalog may serve. */
+  /** The latest notice of the minimum rules version that a front-end must know to be served by this catalog. */
   gate: GateNotice = openGate;
   readonly #options: FeedClientOptions;
   #orders: readonly ServiceAddress[];
@@ -101,7 +101,10 @@ export class FeedClient {
     this.#execute(changeReplicas(this.#follower, orders.length, followed < 0 ? undefined : followed));
   }
 
-  /** A reader waits for this position: the replica must not delay the changes up to it. */
+  /**
+   * Tells the followed replica that a reader waits for this position, so that the replica sends the changes up to that
+   * position without delay.
+   */
   waitFor(awaited: Position): void {
     if (awaited <= this.#awaited) return;
     this.#awaited = awaited;

@@ -25,7 +25,7 @@ function createDecoder() {
   return { frames, taken, failed, turn };
 }
 
-test("a short frame is decoded at once; a long one is delivered in parts, and later frames wait for it", async () => {
+test("the decoder delivers a small frame at once, and a large frame of items in parts, ahead of later frames", async () => {
   const { frames, taken, turn } = createDecoder();
   frames.add({ kind: "change", change: { ...at(1), rows: rowsOf(2) } });
   assert.deepEqual(taken, [["change", 2]]);
@@ -45,7 +45,7 @@ test("a short frame is decoded at once; a long one is delivered in parts, and la
   );
 });
 
-test("a long change is decoded over several turns and delivered as a whole", async () => {
+test("a change with many rows is decoded over several event-loop turns and delivered in one piece", async () => {
   const { frames, taken, turn } = createDecoder();
   frames.add({ kind: "change", change: { ...at(1), rows: manyRows } });
   let turns = 0;
@@ -54,7 +54,7 @@ test("a long change is decoded over several turns and delivered as a whole", asy
   assert.deepEqual(taken, [["change", largeRowCount]]);
 });
 
-test("queued frames are dropped when the catalog leaves a feed", async () => {
+test("clearing the decoder drops the frames that it has not delivered yet", async () => {
   const { frames, taken, turn } = createDecoder();
   frames.add({ kind: "change", change: { ...at(1), rows: manyRows } });
   frames.clear();
@@ -63,7 +63,7 @@ test("queued frames are dropped when the catalog leaves a feed", async () => {
   assert.deepEqual(taken, [["change", 3]]);
 });
 
-test("an error is reported in the turn in which the malformed rows are read", async () => {
+test("malformed rows make add() throw in a small frame, and reach the error callback in a large frame", async () => {
   const { frames, failed, turn } = createDecoder();
   const cut = (rows: Uint8Array): Uint8Array => rows.subarray(0, -1);
   assert.throws(

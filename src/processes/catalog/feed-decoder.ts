@@ -1,6 +1,6 @@
 /**
- * Decodes the frames of a feed, a few thousand rows per turn of the event loop. So a catalog keeps answering while it
- * receives 1,000,000 items, or learns that all of them were restocked.
+ * Decodes the frames of a change feed, a few thousand rows per turn of the event loop. This lets a catalog keep
+ * answering requests while it receives 1,000,000 items, or a change that restocks all of them.
  */
 
 import { ByteReader } from "../../lib/bytes.ts";
@@ -51,15 +51,18 @@ export class FeedDecoder {
   #scheduled = false;
 
   /**
-   * `onInput` receives the decoded frames in order. `onError` receives errors that are thrown in a later turn than
-   * `add`.
+   * `onInput` receives the decoded frames in order. `onError` receives the errors of decoding that was deferred to a
+   * later turn of the event loop, after `add` has returned.
    */
   constructor(onInput: (input: FeedInput) => void, onError: (error: unknown) => void) {
     this.#onInput = onInput;
     this.#onError = onError;
   }
 
-  /** Decodes the frame, usually at once. Throws `DecodeError` if an error is found in this turn. */
+  /**
+   * Decodes the frame: usually at once, but a large frame over several turns of the event loop. Throws `DecodeError` if
+   * it finds malformed rows before it returns.
+   */
   add(frame: FeedFrame): void {
     this.#queued.push(frame);
     if (!this.#scheduled) this.#decode();

@@ -1,6 +1,6 @@
 /**
- * Random replicas, some of them behind, with random interleavings of changes, lost connections, gaps, silence and
- * restarts.
+ * Property test of the feed follower. It follows replicas that lag by random amounts, through random interleavings of
+ * changes, lost connections, gaps, silence and restarts.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -34,16 +34,25 @@ const action = fc.oneof(
   /** Drops a frame in transit, as if the replica had skipped it. */
   { weight: 2, arbitrary: fc.constant({ kind: "omit" as const }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("wait" as const), ms: fc.nat(silenceMs * 2) }) },
-  /** The followed replica copies a newer state, and sends it on the same connection. */
+  /**
+   * The followed replica jumps to the newest state, as after copying a peer's state, and resends all items on the same
+   * connection.
+   */
   { weight: 1, arbitrary: fc.constant({ kind: "jump" as const }) },
 );
 type Action = typeof action extends fc.Arbitrary<infer T> ? T : never;
 
-/** Commands of every kind, with many small purchases, each of which changes an item. */
+/**
+ * Generates a purchase of one unit. The test mixes many of these with other commands, because each purchase changes an
+ * item.
+ */
 const purchase = fc
   .record({ key: fc.nat(), item: fc.constantFrom("Lamp", "Rope") })
   .map(({ key, item }): Command => order(underKey(key), "buy", named(item, 1)));
-/** Entries with up to three commands. Internal entries of the log have no commands. */
+/**
+ * Generates log entries with up to three commands each. An entry without commands stands for an internal entry of the
+ * log.
+ */
 const entries = fc.array(
   fc.array(fc.oneof({ weight: 3, arbitrary: purchase }, { weight: 1, arbitrary: someCommand }), {
     maxLength: 3,
@@ -91,7 +100,10 @@ class World {
     }
   }
 
-  /** Returns false if the replica has applied everything. */
+  /**
+   * Makes this replica apply its next entry, if there is one. If the catalog follows this replica, the change is queued
+   * as a frame.
+   */
   apply(replica: number): void {
     const index = present(this.#applied[replica], "a replica") + 1;
     if (index >= this.#history.entries.length) return;
@@ -141,7 +153,7 @@ class World {
   }
 }
 
-test("the served position never decreases, its items are always right, and in the end all changes are served", () => {
+test("under random faults, a catalog serves the right items at a position that never decreases, and finally catches up", () => {
   const indexes = fc.array(fc.nat(10), { minLength: replicas, maxLength: replicas });
   fc.assert(
     fc.property(entries, indexes, fc.array(action, { maxLength: 60 }), (batches, applied, actions) => {
@@ -150,7 +162,7 @@ test("the served position never decreases, its items are always right, and in th
       for (const commands of batches) history.add(...commands);
       const world = new World(history, applied);
       for (const each of actions) world.act(each);
-      // From here on there are no new faults, but a gap may still be in transit.
+      // Let every replica catch up without new faults. The frames in transit may still contain an earlier gap.
       for (const _ of history.entries)
         for (let replica = 0; replica < replicas; replica++) world.apply(replica);
       while (world.deliver());

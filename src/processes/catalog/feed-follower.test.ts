@@ -9,7 +9,7 @@ import { History, inputOf, madeUpRows, rowsOf } from "./history.test-support.ts"
 
 const silenceMs = 1_000;
 
-/** A market with three items after entry 1, followed by five more entries. */
+/** Builds a history of six entries. The first creates a market with three items. */
 function history(): History {
   const history = new History();
   history.add({ kind: "found", rules: latestRules, definition: goods });
@@ -37,14 +37,14 @@ function followedReplica(decision: FeedDecision, follower: FeedFollower): number
   return follower.replica;
 }
 
-/** Checks that the served state is exactly the one after this entry. */
+/** Asserts that the follower serves exactly the position and items that the market had after entry `index`. */
 function assertServes(follower: FeedFollower, of: History, index: number): void {
   const served = present(follower.served, "a served state");
   assert.equal(served.position, of.at(index).position);
   assert.deepEqual(rowsOf(served), of.at(index).items);
 }
 
-test("nothing is served until all initial items have arrived; then every change is served at its position", () => {
+test("a catalog serves nothing until all initial items have arrived, and then serves every change at its position", () => {
   const of = history();
   const follower = createFeedFollower(3, 4, silenceMs);
   assert.equal(follower.replica, 1);
@@ -62,7 +62,7 @@ test("nothing is served until all initial items have arrived; then every change 
   }
 });
 
-test("a new item is found by its name, and a market that is still being bootstrapped is a valid state", () => {
+test("a catalog can start from a market that is not bootstrapped yet, and finds items added later by name", () => {
   const of = history();
   const follower = createFeedFollower(1, 0, silenceMs);
   assert.equal(sendAllItems(follower, of, 0).kind, "advanced");
@@ -83,7 +83,7 @@ test("after a lost connection the catalog follows the next replica, and keeps se
   assertServes(follower, of, 4);
 });
 
-test("a change from a new feed is not applied to the state of another feed", () => {
+test("after switching replicas, a catalog does not apply the new replica's changes to the old replica's state", () => {
   const of = history();
   const follower = createFeedFollower(3, 0, silenceMs);
   sendAllItems(follower, of, 3);
@@ -92,7 +92,7 @@ test("a change from a new feed is not applied to the state of another feed", () 
   assertServes(follower, of, 3);
 });
 
-test("the state of a replica that is behind is not served until it catches up", () => {
+test("after switching to a lagging replica, a catalog keeps serving its newer state until that replica catches up", () => {
   const of = history();
   const follower = createFeedFollower(2, 0, silenceMs);
   sendAllItems(follower, of, 4);
@@ -106,7 +106,7 @@ test("the state of a replica that is behind is not served until it catches up", 
   assertServes(follower, of, 5);
 });
 
-test("a gap, a repeated entry, a change before all items, and mixed parts of two states each end the feed", () => {
+test("a catalog switches replicas if the feed skips or repeats an entry, or interrupts its list of all items", () => {
   const of = history();
   const spoil: ((follower: FeedFollower) => FeedDecision)[] = [
     (follower) => sendChange(follower, of, 4),
@@ -157,7 +157,7 @@ test("malformed rows do not change the served state", () => {
   }
 });
 
-test("a feed is abandoned after too long a silence since its last frame", () => {
+test("a catalog switches replicas when no frame has arrived for longer than the silence timeout", () => {
   const of = history();
   const follower = createFeedFollower(2, 0, silenceMs);
   sendAllItems(follower, of, 2);
@@ -170,7 +170,7 @@ test("a feed is abandoned after too long a silence since its last frame", () => 
   assert.equal(followedReplica(pass(1), follower), 0);
 });
 
-test("the silence timeout grows while no replica has changes, except for replicas that never sent anything", () => {
+test("the silence timeout doubles while no replica has new changes, but stays short for a replica that sends nothing at all", () => {
   const of = history();
   const follower = createFeedFollower(3, 0, silenceMs);
   const patience = (): number => {
@@ -195,7 +195,7 @@ test("the silence timeout grows while no replica has changes, except for replica
   assert.equal(patience(), silenceMs, "it had news");
 });
 
-test("after all replicas failed, the pause before the next round grows up to a limit", () => {
+test("when all replicas keep failing, the catalog's pause before reconnecting doubles up to one second", () => {
   const of = history();
   const follower = createFeedFollower(2, 0, silenceMs);
   const pauses: number[] = [];
@@ -211,7 +211,7 @@ test("after all replicas failed, the pause before the next round grows up to a l
   assert.deepEqual(step(follower, { kind: "lost" }), { kind: "follow", afterMs: 0 });
 });
 
-test("the pause before connecting does not count as silence", () => {
+test("the catalog's own pause before reconnecting does not count towards the replica's silence timeout", () => {
   const follower = createFeedFollower(1, 0, silenceMs);
   for (let i = 0; i < 9; i++) step(follower, { kind: "lost" });
   assert.equal(step(follower, { kind: "elapsed", ms: silenceMs + 1_000 }).kind, "none");

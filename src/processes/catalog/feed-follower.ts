@@ -27,15 +27,21 @@ export interface FeedFollower {
   replicas: number;
   replica: number;
   readonly silenceMs: number;
-  /** The state received from the followed replica so far. */
+  /** The state received so far from the replica that the catalog follows. */
   received: FeedState | undefined;
-  /** The state that answers come from. The same object as `received` once that has caught up. */
+  /**
+   * The state from which the catalog answers requests. It is the same object as `received` once the followed replica
+   * has caught up.
+   */
   served: FeedState | undefined;
   /** The time since the last frame arrived. */
   silentMs: number;
-  /** Consecutive feeds that reached the served position and then had no further change. */
+  /**
+   * How many feeds in a row caught up with the served position and then fell silent. Each one doubles the silence
+   * timeout.
+   */
   idleFeeds: number;
-  /** Consecutive feeds that delivered no change at all. */
+  /** How many feeds have ended since the last change arrived. Determines the pause before reconnecting. */
   failedFeeds: number;
 }
 
@@ -59,15 +65,21 @@ export type FeedDecision =
 
 const noAction: FeedDecision = { kind: "none" };
 
-/** Pause after all replicas have failed. It doubles with each further round, up to the maximum. */
+/**
+ * The pause before reconnecting, once every replica has failed in turn. It doubles after each further pass over the
+ * replicas, up to `roundPauseMsMax`.
+ */
 const roundPauseMs = 50;
 const roundPauseMsMax = 1_000;
-/** The silence timeout of an up-to-date feed doubles at most this many times. It grows because no replica may have new entries. */
+/**
+ * The silence timeout of an up-to-date feed doubles at most this many times. It grows because silence may only mean
+ * that no replica has new entries.
+ */
 const silenceDoublingsMax = 4;
 
 /**
- * Creates a follower that starts with the replica `first`. It leaves a replica that is silent for longer than
- * `silenceMs`: a leader appends a tick every second, so a working replica is never silent for long.
+ * Creates a follower that starts with the replica at index `first`. The follower abandons a replica that is silent for
+ * longer than `silenceMs`: the leader appends a tick entry every second, so a working replica is never silent for long.
  */
 export function createFeedFollower(replicas: number, first: number, silenceMs: number): FeedFollower {
   return {
@@ -101,7 +113,10 @@ export function step(follower: FeedFollower, input: FeedInput): FeedDecision {
   }
 }
 
-/** Sets the number of replicas, and the new index of the followed one; `undefined` if it is no longer a replica. */
+/**
+ * Updates the follower after a membership change. `replicas` is the new number of replicas. `followed` is the followed
+ * replica's new index, or `undefined` if that replica was removed.
+ */
 export function changeReplicas(
   follower: FeedFollower,
   replicas: number,

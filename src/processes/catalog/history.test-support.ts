@@ -26,7 +26,7 @@ interface Entry {
 export class History {
   readonly #market = emptyMarket();
   readonly #known = new StoredRowCache(schema);
-  /** The entry with index `i` is at `i`. Index 0 is the empty state. */
+  /** `entries[i]` is the entry with log index `i`. Entry 0 stands for the empty market. */
   readonly entries: Entry[] = [{ index: logIndex(0), position: position(0), items: [], changed: [] }];
 
   get last(): Entry {
@@ -66,7 +66,7 @@ export class History {
     };
   }
 
-  /** The whole state after an entry, in parts of this many items. */
+  /** Returns all items as they were after entry `index`, split into frames of `itemsPerPart` items. */
   parts(index: number, itemsPerPart: number): FeedItems[] {
     const { items, ...at } = this.at(index);
     const parts: FeedItems[] = [];
@@ -105,7 +105,7 @@ export function decodeItems(rows: Uint8Array): ItemRow[] {
   return items;
 }
 
-/** A row of an item that no market created, to test that it is rejected. */
+/** Encodes rows with arbitrary item ids and names, which no market created. Tests use them as bulk or invalid input. */
 export function madeUpRows(...items: (readonly [id: number, name: string])[]): Uint8Array {
   const writer = new ByteWriter();
   writer.varint(items.length);

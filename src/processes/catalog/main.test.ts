@@ -19,7 +19,7 @@ import { decodeItems, History } from "./history.test-support.ts";
 import { startCatalog } from "./main.ts";
 
 const cluster = "c";
-/** Silence limits: one that no test reaches, and one that is reached soon. */
+/** Values for the catalog's silence timeout: `neverMs` never expires during a test, and `soonMs` expires quickly. */
 const neverMs = 1_000_000;
 const soonMs = 80;
 
@@ -169,7 +169,7 @@ test("a catalog has every item when it is ready, and answers all queries about i
   assert.deepEqual(await asking.atLeast(1, { kind: "position" }), { position: 1, items: [] });
 });
 
-test("a request with a minimum position waits for that position; a stale one does not", async (t) => {
+test("a read with a minimum position waits until the catalog reaches it, while a read that allows stale data is answered at once", async (t) => {
   const world = new World(t);
   await world.openFeeds(1);
   await world.start(1, neverMs);
@@ -223,7 +223,7 @@ test("a catalog switches away from a silent replica, and is not delayed by a sec
   assert.ok(world.followed.includes("order-3"));
 });
 
-test("a catalog does not listen until it has received all items", async (t) => {
+test("a starting catalog does not become ready until it has received all items", async (t) => {
   const world = new World(t);
   await world.openFeeds(1);
   world.feed(1).silent = true;
@@ -239,7 +239,7 @@ test("a catalog does not listen until it has received all items", async (t) => {
   assert.equal((await starting).status().position, 1);
 });
 
-test("if the port is in use, the start fails and leaves nothing running", async (t) => {
+test("if its port is in use, a catalog fails to start and disconnects from its replica", async (t) => {
   const world = new World(t);
   await world.openFeeds(1);
   const { port } = world.feed(1).address;

@@ -16,12 +16,15 @@ import { readRequests } from "../../protocol/reads/read-request.ts";
 import { buildSearchIndex, type CatalogReadHost, createReadHost, runQuery } from "./catalog-reads.ts";
 import { FeedClient } from "./feed-client.ts";
 
-/** A feed that misses two of the leader's ticks is abandoned: its replica is paused or partitioned. */
+/**
+ * The catalog abandons a change feed that is silent for this long. The leader adds a tick every second, so the replica
+ * must be paused or partitioned.
+ */
 const feedSilenceMs = 2_000;
 
 /**
- * Resolves when the catalog has every item and listens. Until then front-ends cannot connect, and ask other
- * processes. The wait for the first state has no limit. Rejects with the operating system's error if the port is in
+ * Starts a catalog. Resolves when the catalog has received every item and is listening; there is no timeout. Until then
+ * front-ends cannot connect, so they ask other processes. Rejects with the operating system's error if the port is in
  * use.
  */
 export async function startCatalog(

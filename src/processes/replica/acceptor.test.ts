@@ -31,8 +31,8 @@ function replicaWithCalls() {
 }
 
 /**
- * Opens a connection with a hello in this role. The test sends frame bodies as lists of numbers, and the resulting
- * calls are recorded.
+ * Opens a connection to the acceptor and sends a hello frame with this role. The test then sends frames as lists of
+ * bytes, and the resulting calls to the replica are recorded.
  */
 function acceptAfterHello(t: TestContext, role: Hello["role"]) {
   const { replica, calls } = replicaWithCalls();
@@ -60,7 +60,7 @@ function acceptAfterHello(t: TestContext, role: Hello["role"]) {
   return { calls, frame, acceptor };
 }
 
-test("connections of other replicas and copiers are passed on with their frames", (t) => {
+test("a replica hands connections from peer replicas and from state copiers, with all their frames, to the matching handler", (t) => {
   for (const role of ["order", "copier"] as const) {
     const { calls, frame, acceptor } = acceptAfterHello(t, role);
     const name = role === "order" ? "peer" : role;
@@ -70,7 +70,7 @@ test("connections of other replicas and copiers are passed on with their frames"
   }
 });
 
-test("a front-end can submit, read and manage its lease, and nothing else", (t) => {
+test("a replica accepts submissions, reads and lease frames from a front-end, and rejects other frames", (t) => {
   const { calls, frame, acceptor } = acceptAfterHello(t, "frontend");
   frame(serviceFrames.submissions);
   frame(readRequests);
@@ -83,7 +83,7 @@ test("a front-end can submit, read and manage its lease, and nothing else", (t) 
   assert.deepEqual(calls, ["join", "submit", "read", "request", "acknowledge", "end", "leave"]);
 });
 
-test("a catalog may send only one follow request, followed by awaited positions", (t) => {
+test("a replica accepts from a catalog only one request to follow the feed, and after it only reports of awaited positions", (t) => {
   const { calls, frame, acceptor } = acceptAfterHello(t, "catalog");
   assert.throws(() => frame(readRequests), DecodeError);
   assert.throws(() => frame(serviceFrames.awaited, 9), DecodeError);

@@ -1,6 +1,6 @@
 /**
- * Accepts connections to an order replica. The hello tells whether the peer is a replica, a front-end, a catalog or a
- * copier.
+ * Accepts connections to an order replica. The first frame, the hello, says whether the other side is a replica, a
+ * front-end, a catalog, or a process that copies this replica's state.
  */
 
 import { unreachable } from "../../lib/assert.ts";
@@ -15,7 +15,7 @@ import { CatalogLink } from "./catalog-link.ts";
 import { FrontendLink } from "./frontend-link.ts";
 import type { Replica } from "./replica.ts";
 
-/** Takes over a connection after its hello. */
+/** Takes over a connection after its hello frame, and returns the handler for its further frames. */
 export type Accept = (hello: Hello, connection: Connection) => Acceptor;
 
 export interface AcceptorOptions {

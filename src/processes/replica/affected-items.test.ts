@@ -44,7 +44,7 @@ const addition: Command = {
   item: { name: "New", priceMinor: 1, quantity: 1 },
 };
 
-/** Whether a cache that drops `scope` drops everything that these changed or new rows affect, lists included. */
+/** Whether invalidating `scope` would drop every cached item and list that these changed or new rows affect. */
 function covers(scope: InvalidationScope, rows: readonly ItemRow[], before: readonly ItemRow[]): boolean {
   if (scope.kind === "all") return true;
   return rows.every(({ id, topic }) => {
@@ -54,7 +54,10 @@ function covers(scope: InvalidationScope, rows: readonly ItemRow[], before: read
   });
 }
 
-/** Appends random entries of these commands, and applies each of them up to three entries later. */
+/**
+ * Appends random entries of these commands, and applies each up to three entries later. Asserts that the invalidation
+ * computed when an entry was appended includes every item that it changes.
+ */
 function assertInvalidated(definition: typeof goods, command: fc.Arbitrary<Command>): void {
   const entries = fc.array(fc.array(command, { minLength: 1, maxLength: 6 }), { maxLength: 25 });
   const lags = fc.infiniteStream(fc.integer({ min: 0, max: 3 }));
@@ -90,11 +93,11 @@ function assertInvalidated(definition: typeof goods, command: fc.Arbitrary<Comma
   );
 }
 
-test("every item that an entry changes is invalidated when the entry is appended, with the right position", () => {
+test("the invalidation computed when an entry is appended includes every item that the entry later changes", () => {
   assertInvalidated(goods, someCommand);
 });
 
-test("automatic restocks are invalidated too, when any purchase leaves an item low on stock", () => {
+test("invalidations also include the items that an automatic restock changes after a purchase", () => {
   const items = goods.items.map((item) => ({ ...item, quantity: 20 }));
   const purchase = fc
     .tuple(fc.integer({ min: 1, max: 1_000 }), fc.constantFrom(...items))
@@ -107,7 +110,7 @@ test("automatic restocks are invalidated too, when any purchase leaves an item l
   assertInvalidated({ ...goods, items, restock: { everyTicks: 1, when: 19, to: 20 } }, command);
 });
 
-test("orders affect each of their items once, by whatever name they refer to it", () => {
+test("an entry's invalidation lists each ordered item once, whether orders refer to it by id or by name in any case", () => {
   const commands = [
     order(inSession(1), "buy", named("rope", 1), named("Lamp", 1)),
     order(inSession(2), "sell", named("ROPE", 1)),
@@ -119,7 +122,7 @@ test("orders affect each of their items once, by whatever name they refer to it"
   });
 });
 
-test("sessions, acknowledgements and orders of unknown items affect nothing", () => {
+test("opening a session, acknowledging replies and ordering an unknown item invalidate no cached item", () => {
   const commands: Command[] = [
     { kind: "open-session" },
     acknowledgement(3),
@@ -131,7 +134,7 @@ test("sessions, acknowledgements and orders of unknown items affect nothing", ()
   });
 });
 
-test("a command on an unknown item may affect an item that the same or an earlier entry adds", () => {
+test("an order for an unknown item invalidates all items if the same entry or an unapplied one adds an item", () => {
   const buysNew = order(inSession(1), "buy", named("New", 1));
   assert.deepEqual(invalidationScope(market, [buysNew], { ...nothingUnapplied, additions: 1 }, unknown), {
     kind: "all",
@@ -149,7 +152,7 @@ test("a command on an unknown item may affect an item that the same or an earlie
   );
 });
 
-test("a restock affects only the items that are low, or that an unapplied command may change", () => {
+test("an automatic restock invalidates only the items that are low on stock, or that an unapplied command may change", () => {
   const items = [5, 0, 5].map((quantity, i) => ({ name: `Toy ${i + 1}`, priceMinor: 1, quantity }));
   const toys = openShop({ ...goods, items, restock: { everyTicks: 1, when: 0, to: 5 } }).market;
   const leaderTerm = new LeaderTerm(term(1), toys.position);
@@ -163,7 +166,7 @@ test("a restock affects only the items that are low, or that an unapplied comman
   assert.equal(restock().kind, "all");
 });
 
-test("after entries with unknown effects, a tick that runs the restock rule affects all items, counting unapplied ticks", () => {
+test("only the tick that triggers a restock invalidates all items when the effects of unapplied entries are unknown", () => {
   const every = goods.restock?.everyTicks;
   assert.equal(every, 3);
   const touches = [0, 1, 2, 3].map(
@@ -173,7 +176,7 @@ test("after entries with unknown effects, a tick that runs the restock rule affe
   assert.equal(invalidationScope(market, [tick, tick, tick], nothingUnapplied, unknown).kind, "all");
 });
 
-test("a cancellation affects the order's items, or everything if the order is not known yet", () => {
+test("a cancellation invalidates the order's items, or all items if the leader does not know the order's items yet", () => {
   const cancel: Command = { kind: "cancel", id: inSession(1), order: orderNumber(3) };
   const itemsOf = (command: Command) => ("order" in command && command.order === 3 ? [itemId(2)] : undefined);
   const unapplied = { ...nothingUnapplied, orders: 5 };
@@ -182,7 +185,7 @@ test("a cancellation affects the order's items, or everything if the order is no
   assert.equal(invalidationScope(market, [cancel, other], unapplied, itemsOf).kind, "all");
 });
 
-test("a cancellation of an order that cannot exist yet affects nothing", () => {
+test("cancelling an order number that cannot exist yet invalidates no item", () => {
   const cancel: Command = { kind: "cancel", id: inSession(1), order: orderNumber(1) };
   const place = order(inSession(2), "buy", named("Lamp", 1));
   const one = { ...nothingUnapplied, orders: 1 };
@@ -191,7 +194,7 @@ test("a cancellation of an order that cannot exist yet affects nothing", () => {
   assert.equal(invalidationScope(market, [place, cancel], one, unknown).kind, "all");
 });
 
-test("an item update affects that item, and every list if its topic may change", () => {
+test("an item update invalidates that item, and also every list if it may change the item's topic", () => {
   const item = { kind: "name", name: "rope" } as const;
   const reprice: Command = { kind: "change-item", id: inSession(1), item, priceMinor: 3 };
   assert.deepEqual(invalidationScope(market, [reprice], nothingUnapplied, unknown), {
@@ -205,7 +208,7 @@ test("an item update affects that item, and every list if its topic may change",
   });
 });
 
-test("bootstrapping a market affects everything", () => {
+test("the command that creates a market invalidates all items", () => {
   assert.equal(
     invalidationScope(
       market,
@@ -223,7 +226,7 @@ const cancelCommand = (number: number): Command => ({
   order: orderNumber(number),
 });
 
-test("the items of an order to be cancelled are known after the store was asked", async () => {
+test("OrderItemLookup knows the items of an order to be cancelled once it has loaded the order from the store", async () => {
   const store = storeOf(5);
   const [items, command] = [new OrderItemLookup(store), cancelCommand(3)];
   assert.equal(items.itemsOfOrder(command), undefined);
@@ -236,7 +239,7 @@ test("the items of an order to be cancelled are known after the store was asked"
   assert.equal(items.load(tick), undefined);
 });
 
-test("an order's items are unknown if the store does not have the order, or is overloaded", async () => {
+test("OrderItemLookup leaves an order's items unknown if the store lacks the order or is overloaded", async () => {
   const busy = {
     ordersNumbered: () => Promise.reject(new OperatingFailure("unavailable", "too many reads wait")),
   };
@@ -247,7 +250,7 @@ test("an order's items are unknown if the store does not have the order, or is o
   }
 });
 
-test("claims cover an entry only if its items are known, are not renamed, and are not used by other items", () => {
+test("a front-end can acknowledge an entry in advance only if its items are known, keep their names, and are in no bundle", () => {
   const shop = openShop().market;
   const toClaim = (
     ahead: Partial<typeof nothingUnapplied> = {},

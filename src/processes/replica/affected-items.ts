@@ -1,6 +1,7 @@
 /**
- * Determines which items an entry may change, when the leader appends it (market/core/write-set.ts). Only the store knows the items
- * of an order, so they are looked up before a command that names one is proposed.
+ * Determines, when the leader appends an entry, which items the entry may change (market/core/write-set.ts). Only the
+ * store knows the items of an existing order. So before the leader proposes a command that refers to an order, it looks
+ * up that order's items.
  */
 
 import { schema } from "../../app/schema.ts";
@@ -24,13 +25,13 @@ export class OrderItemLookup {
   }
 
   /**
-   * Looks up the order that the command names, and resolves whether or not it exists. Returns `undefined` if the command
-   * names none.
+   * Loads the items of the order that the command refers to. The promise resolves even if that order does not exist.
+   * Returns `undefined` if the command refers to no order.
    */
   load(command: AnyCommand): Promise<void> | undefined {
     const order = schema.kindOf(command).loads(command).orders?.[0];
     if (order === undefined) return undefined;
-    // `order` would queue behind clients' lookups; `ordersNumbered` does not.
+    // Use `ordersNumbered`, because the store's `order` method would queue behind clients' look-ups.
     return this.#store.ordersNumbered([order]).then(
       ([state]) => {
         if (state !== undefined)
@@ -46,12 +47,18 @@ export class OrderItemLookup {
     );
   }
 
-  /** The item of each part of the order that the command names; `undefined` if the items are unknown. */
+  /**
+   * Returns the ids of the items whose stock the command's order took, as found by `load`, or `undefined` if they are
+   * unknown.
+   */
   readonly itemsOfOrder = (command: AnyCommand): readonly ItemId[] | undefined =>
     this.#itemsOfOrder.get(command);
 }
 
-/** The write set of one entry's `commands`, which will be applied to `market` after the `earlier` ones. */
+/**
+ * Computes the write set of one entry: the items that its `commands` may change. `earlier` describes the entries that
+ * are appended before it and not yet applied to `market`.
+ */
 export function writeSetOf<C extends AnyCommand>(
   market: Market,
   commands: readonly C[],
@@ -67,12 +74,13 @@ export function writeSetOf<C extends AnyCommand>(
 }
 
 /**
- * The items that a front-end must have claimed to cover the entry. Returns `undefined` if no claim can cover it,
- * because a front-end could not tell from its cached rows alone which of them the entry outdates.
+ * Returns the items that a front-end must have claimed (acknowledged in advance) so that the leader need not wait for
+ * it to acknowledge this entry. Returns `undefined` if no claim is enough, because a front-end could not tell from its
+ * cached rows alone which of them the entry makes stale.
  */
 export function itemsToClaim(writeSet: WriteSet): readonly ClaimableItem[] | undefined {
   if (writeSet.all || writeSet.lists) return undefined;
-  // Pending entries may change the names of these items, or which other items use them.
+  // Unapplied entries may change the names of these items, or which bundles draw on their stock.
   if (writeSet.isPending("renames") || writeSet.isPending("relinks") || writeSet.isPending("additions"))
     return undefined;
   const { items, users } = writeSet.market;

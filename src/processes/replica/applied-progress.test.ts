@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { logIndex, position } from "../../lib/units.ts";
 import { AppliedProgress } from "./applied-progress.ts";
 
-test("an advance over many entries wakes everyone who waited for one of them, and nobody else", async () => {
+test("advancing the applied index by many entries wakes the waiters for those entries, but not the waiters for later ones", async () => {
   const applied = new AppliedProgress(logIndex(3), position(10));
   const reached: string[] = [];
   for (const index of [3, 5, 90, 91]) {

@@ -1,4 +1,4 @@
-/** Tracks how far this replica has applied the log, and wakes those who wait for a later entry. */
+/** Tracks how far this replica has applied the log, and wakes callers that wait for a later entry or position. */
 
 import type { OperatingFailure } from "../../lib/failure.ts";
 import type { LogIndex, Position } from "../../lib/units.ts";
@@ -33,14 +33,14 @@ export class AppliedProgress {
     return this.#positions.position;
   }
 
-  /** Whether anybody waits for a later entry. */
+  /** Whether any caller is waiting for an entry or position that is not applied yet. */
   get isAwaited(): boolean {
     return this.#indexWaiters.length > 0 || this.#positions.isAwaited;
   }
 
   /**
-   * The state now includes the entry at `index`: the next entry, or a later one after another replica's state was
-   * copied.
+   * Records that the state now includes the entry at `index`, and wakes the waiters. This is the next entry, or a later
+   * one if another replica's state was copied.
    */
   advance(index: LogIndex, position: Position): void {
     this.#index = index;
@@ -58,12 +58,12 @@ export class AppliedProgress {
     return promise;
   }
 
-  /** See `PositionWaiters`. */
+  /** Resolves once the market has reached this position. See `PositionWaiters` for when it rejects. */
   whenPosition(position: Position): Promise<void> {
     return this.#positions.whenPosition(position);
   }
 
-  /** No further entry will be applied: all waiters are rejected. */
+  /** Rejects all current and future waiters, because no further entry will be applied. */
   close(): void {
     this.#closed = true;
     this.#positions.close();

@@ -26,7 +26,8 @@ import type { ApplyPace } from "./apply-pace.ts";
 import type { ProposedEntry } from "./proposals.ts";
 
 /**
- * The log is compacted only after this many further entries became durable in the store: each compaction has a cost.
+ * Each compaction of the log has a cost, so the applier compacts only after this many further entries are durable in
+ * the store.
  */
 const compactEveryEntries = 64;
 
@@ -36,8 +37,8 @@ export interface AppliedEntry {
   readonly term: Term;
   readonly commands: readonly Command[];
   /**
-   * The replies to its commands (none for an entry of the log itself), and their submitters if this replica
-   * proposed it.
+   * The replies to the entry's commands; empty for an internal entry of the log. `proposed` identifies who submitted
+   * the commands, and is set only if this replica proposed the entry.
    */
   readonly replies: readonly Reply[];
   readonly proposed: ProposedEntry | undefined;
@@ -59,13 +60,16 @@ export interface ApplierHost {
   take(token: number): ProposedEntry | undefined;
   /** Called before each entry. If it returns true, the applier stops without applying the entry. */
   readonly stopsBefore?: ((index: LogIndex) => boolean) | undefined;
-  /** Called after each entry, with the market in the state after it. */
+  /** Called after each entry is applied, while the market is in the state that the entry produced. */
   onEntry(entry: AppliedEntry): void;
-  /** Called when another replica's state, at least as new, has replaced the market. */
+  /** Called after the market was replaced with a copy of another replica's state, which is at least as new. */
   onCopied(): void;
-  /** How far the log may be compacted if the store has everything up to `flushed`. */
+  /**
+   * Returns the index up to which the log may be compacted, given that the store has durably written all entries up to
+   * `flushed`.
+   */
   compactable(flushed: LogIndex): LogIndex;
-  /** Called when these entries are applied. */
+  /** Called after the entries with indexes `from` to `to` have been applied. */
   onBatch(from: LogIndex, to: LogIndex): void;
 }
 
@@ -90,7 +94,10 @@ export class Applier {
     this.#host = host;
   }
 
-  /** Resolves when the applier and its log are closed. A rejection is fatal: the market may be partly updated. */
+  /**
+   * Applies entries until the applier and its log are closed. A rejection is fatal, because the market may be partly
+   * updated.
+   */
   async run(): Promise<void> {
     const { log, applied, copying } = this.#host;
     if (copying) await this.#copy(applied.index);
@@ -106,7 +113,7 @@ export class Applier {
     return this.#copying;
   }
 
-  /** Aborts a running copy. `run` resolves once the log is closed too. */
+  /** Stops applying entries, and aborts a running state copy. `run` resolves once the log is closed too. */
   close(): void {
     this.#closing.abort();
     this.#host.pace.endPause();
@@ -128,7 +135,8 @@ export class Applier {
         `copied the state at ${index}, which is older than ${atLeast} or the applied index ${applied.index}`,
     );
     replaceMarket(market, state);
-    // Any entries applied here beyond the copy were internal log entries. They change nothing, so the index need not go back.
+    // If this replica had applied entries beyond the copied state, those were internal log entries that change nothing.
+    // So the applied index need not go back.
     applied.advance(index > applied.index ? index : applied.index, market.position);
     onCopied();
     await log.restore(index, term);
@@ -151,7 +159,8 @@ export class Applier {
     const decoding = new EventLoopTurn();
     const applying = new EventLoopTurn();
     for await (const entries of log.committed(applied.index)) {
-      // Yield between entries: a replica that catches up must still answer heartbeats, and a leader its followers.
+      // Yield to the event loop between entries: a follower that is catching up must still answer heartbeats, and a
+      // leader must still answer its followers.
       const decoded: DecodedEntry[] = [];
       for (const entry of entries) {
         const one = this.#decode(entry);
@@ -166,7 +175,7 @@ export class Applier {
         batchWork += work;
         if (!applying.shouldYieldAfter(work)) continue;
         await setImmediate();
-        // Wait for the store, because even short entries may produce large rows.
+        // Let the store catch up on its writes even within a batch, because short entries may produce large rows.
         await store.waitForCapacity();
       }
       const [first, last] = [decoded.at(0), decoded.at(-1)];
@@ -174,7 +183,7 @@ export class Applier {
       onBatch(first.index, last.index);
       this.#compact();
       await store.waitForCapacity();
-      // A log may deliver a backlog in small batches.
+      // Pause only when this replica has caught up. The log may deliver a backlog in several small batches.
       if (this.#closed || applied.index < log.commitIndex) continue;
       await pace.pauseAfter(batchWork);
     }
@@ -182,14 +191,17 @@ export class Applier {
 
   #decode({ index, term, payload, token }: CommittedEntry): DecodedEntry {
     const proposed = token === undefined ? undefined : this.#host.take(token);
-    // This replica's own proposals are not decoded again: their bytes are the same.
+    // An entry that this replica proposed need not be decoded, because its commands are still in memory.
     const batch = payload.length === 0 ? undefined : (proposed ?? readBatch(payload, index));
     let work = 0;
     for (const command of batch?.commands ?? []) work += commandWork(command);
     return { index, term, batch, proposed, work };
   }
 
-  /** Applies one entry and returns its work, including the stock parts that its commands moved implicitly. */
+  /**
+   * Applies one entry, and returns its work (estimated cost). The estimate includes stock movements that the commands
+   * do not list, such as those of a bundle's components.
+   */
   #apply({ index, term, batch, proposed, work }: DecodedEntry, known: StoredRowCache): number {
     const { market, store, applied, onEntry } = this.#host;
     if (batch === undefined) {

@@ -1,17 +1,20 @@
 /**
- * Lets a follower apply entries in bulk. Under load an entry has some tens of orders and comes every few milliseconds.
- * Applying each at once costs a follower and its catalogs a quarter more processor time, and no client waits for it:
- * a follower acknowledges an entry when it is on disk. So a follower that has caught up pauses briefly, unless
- * somebody waits for its state. That saves about 7 % of a whole market's processor time.
+ * Lets a follower apply entries in bulk. Under load, an entry with some tens of orders arrives every few milliseconds.
+ * Applying each entry at once costs a follower and its catalogs 25 % more processor time, although no client waits for
+ * it: a follower acknowledges an entry as soon as it is on disk. So a follower that has caught up pauses briefly,
+ * unless a reader waits for its state. That saves about 7 % of a whole market's processor time.
  */
 import { workPerTurn } from "../../market/values/work.ts";
 
 /**
- * The pause in which entries collect before they are applied. A leader delays its catalogs' changes equally long. Stale
- * reads from catalogs and followers lag by this much more.
+ * How long a follower lets committed entries accumulate before it applies them. A leader delays the changes that it
+ * sends to catalogs by the same time. So stale reads from catalogs and followers lag by this much more.
  */
 export const applyPauseMs = 20;
-/** The amount of work (market/values/work.ts) beyond which larger batches save nothing. */
+/**
+ * A follower does not pause after applying this much work (market/values/work.ts) at once, because even larger batches
+ * would save nothing.
+ */
 const bulkWork = workPerTurn / 2;
 
 export class ApplyPace {
@@ -23,7 +26,10 @@ export class ApplyPace {
     this.#isAwaited = isAwaited;
   }
 
-  /** Resolves when the next entries are to be applied. `work` is the work of the entries that were just applied. */
+  /**
+   * Returns a promise that resolves when the applier should continue, or undefined if it should not pause. `work` is
+   * the estimated cost of the entries just applied.
+   */
   pauseAfter(work: number): Promise<void> | undefined {
     if (work >= bulkWork || this.#isAwaited()) return undefined;
     return new Promise((end) => {

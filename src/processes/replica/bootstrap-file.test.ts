@@ -21,7 +21,7 @@ const definition: MarketDefinition = {
   items: Array.from({ length: 2_500 }, (_, i) => ({ name: `item ${i}.`, priceMinor: i, quantity: i })),
 };
 
-test("bootstrap commands are read one at a time, from any starting point", async () => {
+test("the bootstrap file returns the right command for a market with any number of items already loaded", async () => {
   writeFileSync(path, encodeBootstrapFile(definition));
   const read = readBootstrapFile(path);
   for (const there of [undefined, 2_000, 1_000]) {
@@ -29,7 +29,7 @@ test("bootstrap commands are read one at a time, from any starting point", async
   }
 });
 
-test("a missing or damaged file is refused", async () => {
+test("reading a missing, truncated or corrupted bootstrap file fails with wrong-data", async () => {
   const refused = (error: unknown) => error instanceof OperatingFailure && error.code === "wrong-data";
   await assert.rejects(readBootstrapFile(join(directory, "none"))(undefined), refused);
   writeFileSync(path, encodeBootstrapFile(definition));

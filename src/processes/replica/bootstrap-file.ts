@@ -42,7 +42,10 @@ export function encodeBootstrapFile(definition: MarketDefinition): Uint8Array {
   return writer.peek();
 }
 
-/** Reads each command from the file when it is requested, which only the leader of an incomplete market does. */
+/**
+ * Returns a function that reads one bootstrap command from the file per call. Only the leader of a market that still
+ * lacks initial items calls it.
+ */
 export function readBootstrapFile(path: string): BootstrapCommands {
   return async (existingItems) => {
     try {

@@ -1,4 +1,7 @@
-/** Tests bootstrappers over a fake log, in which the test decides when appended commands are applied. */
+/**
+ * Tests `Bootstrapper`, which loads a new market's initial items, with a fake log. The test decides when appended
+ * commands are applied.
+ */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -50,7 +53,7 @@ function log() {
 
 const names = items.map(({ name }) => name);
 
-test("a leader appends each command once, and never more at a time than allowed", async () => {
+test("the leader appends each bootstrap command once, with at most four unapplied at a time", async () => {
   const { market, waiting, state, leader, applyNext } = log();
   const { bootstrapper } = leader();
   bootstrapper.proceed();
@@ -68,7 +71,7 @@ test("a leader appends each command once, and never more at a time than allowed"
   );
 });
 
-test("a new leader continues from the market's applied items, whatever its predecessor had in flight", async () => {
+test("a new leader resumes the bootstrap after the last applied command, even if its predecessor's other commands were lost", async () => {
   for (let applied = 0; applied <= 3; applied++) {
     const { market, waiting, leader, applyNext } = log();
     const first = leader();
@@ -92,7 +95,7 @@ test("a new leader continues from the market's applied items, whatever its prede
   }
 });
 
-test("a leader that cannot append now continues at the next call", async () => {
+test("if the log refuses a bootstrap command, the leader retries at the next call of proceed()", async () => {
   const { market, state, leader, applyNext } = log();
   const { bootstrapper } = leader();
   state.refuses = true;
@@ -108,7 +111,7 @@ test("a leader that cannot append now continues at the next call", async () => {
   assert.equal(market.items.length, items.length);
 });
 
-test("a leader that cannot read the items reports it once, and continues when it can", async () => {
+test("a leader that cannot read the initial items reports the problem once, and resumes the bootstrap when it can", async () => {
   const { market, state, leader, applyNext } = log();
   const { bootstrapper } = leader();
   state.unreadable = true;

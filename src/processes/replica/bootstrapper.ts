@@ -7,33 +7,45 @@ import type { Command } from "../../app/schema.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { isBootstrapped, type Market } from "../../market/state/market.ts";
 
-/** The limit on commands that are appended and not yet applied. With several, the next one is read while the disks write. */
+/**
+ * The maximum number of bootstrap commands that are appended but not yet applied. Allowing several lets the leader read
+ * the next command while the disks write.
+ */
 const inFlightMax = 4;
 
 /**
- * Returns the command that creates the market, or the one that follows when the market has `existingItems` items.
- * Rejects with `OperatingFailure` if the command cannot be read.
+ * Returns the next bootstrap command for a market that has `existingItems` items, or the command that creates the
+ * market if that is undefined. Rejects with `OperatingFailure` if the command cannot be read.
  */
 export type BootstrapCommands = (existingItems: number | undefined) => Promise<Command>;
 
 export interface BootstrapperHost {
   readonly market: Market;
   readonly commands: BootstrapCommands;
-  /** Whether this replica still leads in the same term. */
+  /** Whether this replica is still the leader in the term for which the bootstrapper was created. */
   leads(): boolean;
-  /** Appends the command to the log. Throws as the log's `append` does. */
+  /** Appends the command to the log. Throws `OperatingFailure` if the log cannot accept it now. */
   append(command: Command): void;
-  /** Called once for each reason why the next command cannot be read. The next call of `proceed` tries again. */
+  /**
+   * Reports why the next command cannot be read; the same reason is not reported twice in a row. The next call of
+   * `proceed` tries again.
+   */
   onProblem(reason: string): void;
   onFatal(error: unknown): void;
 }
 
 export class Bootstrapper {
   readonly #host: BootstrapperHost;
-  /** Number of items after all appended commands; `undefined` before the first command. */
+  /**
+   * The number of items that the market will have once all appended commands are applied; `undefined` before the first
+   * command.
+   */
   #items: number | undefined;
   #itemCount = 0;
-  /** For each command that may not be applied yet: the number of items before it. */
+  /**
+   * One element per appended command that may not be applied yet: the number of items that the market has before that
+   * command.
+   */
   #inFlight: number[] = [];
   #proceeding = false;
   /** The last reported reason why a command could not be read. */
@@ -47,7 +59,10 @@ export class Bootstrapper {
     this.#itemCount = definition.itemCount ?? 0;
   }
 
-  /** Appends as many commands as the limit allows. Call it when the term begins, after each applied entry, and periodically. */
+  /**
+   * Appends further bootstrap commands, up to `inFlightMax` unapplied ones. Call it when the term begins, after each
+   * applied entry, and periodically.
+   */
   proceed(): void {
     if (this.#proceeding || isBootstrapped(this.#host.market)) return;
     this.#proceeding = true;

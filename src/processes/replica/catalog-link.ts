@@ -1,7 +1,8 @@
 /**
- * A replica's connection to one catalog. All items together can be many megabytes, so the replica sends them in
+ * A replica's connection to one catalog. A snapshot of all items can be many megabytes, so the replica sends it in
  * parts, as fast as the catalog reads and without blocking the event loop. Changes that occur meanwhile are queued
- * behind them. A leader delays changes by up to `applyPauseMs` to send them in bulk, unless a reader waits.
+ * behind the snapshot. A leader delays changes by up to `applyPauseMs` to send them in bulk, unless a reader of the
+ * catalog waits for them.
  */
 
 import { ByteReader } from "../../lib/bytes.ts";
@@ -24,13 +25,19 @@ const limits = {
   partBytes: 1024 * 1024,
   /** No further part is sent while this many bytes wait in the connection's queue. */
   unreadBytes: 4 * 1024 * 1024,
-  /** Changes queued behind the last part. Beyond this limit the catalog is disconnected. */
+  /**
+   * The maximum size of the changes that are queued while a snapshot is being sent. Beyond it, the catalog is
+   * disconnected.
+   */
   queuedChangeBytes: 32 * 1024 * 1024,
   /** How often to check whether the catalog has read enough for the next part. */
   pollMs: 10,
 } as const;
 
-/** All items in one state. The rows are immutable, so they can be sent later. */
+/**
+ * A snapshot of all items at one log index. The rows are immutable, so they can still be sent after the market has
+ * changed.
+ */
 export interface ItemsSnapshot {
   readonly index: LogIndex;
   readonly position: Position;
@@ -38,13 +45,13 @@ export interface ItemsSnapshot {
 }
 
 export class CatalogLink {
-  /** The newest version of the market's rules that the catalog reports that it supports. */
+  /** The newest version of the market's rules that this catalog supports, according to its own report. */
   knownRules = 1;
   #awaited = Number.POSITIVE_INFINITY;
   /** The position of the last change that was sent or queued. */
   #position = 0;
   readonly #connection: Pick<Connection, "send" | "close" | "closed" | "queuedBytes">;
-  /** The snapshot that is being sent, until its last part has left. */
+  /** The snapshot that is being sent. Undefined once its last part is sent. */
   #snapshot: ItemsSnapshot | undefined;
   /** How many of the snapshot's rows are sent. */
   #sentRows = 0;
@@ -56,18 +63,21 @@ export class CatalogLink {
     this.#connection = connection;
   }
 
-  /** The position that the catalog's readers wait for. A catalog that does not report it may wait for any. */
+  /**
+   * The position that the catalog's readers wait for. Infinite for an older catalog that does not report this, so that
+   * no change is delayed for it.
+   */
   get awaited(): number {
     return this.#awaited;
   }
 
-  /** The catalog reports that a reader waits for this position. */
+  /** Records that a reader of the catalog waits for this position, and sends the delayed changes at once. */
   waitFor(position: Position): void {
     this.#awaited = position;
     if (this.#snapshot === undefined) this.#sendQueued();
   }
 
-  /** Asks the catalog to report from now on which position it waits for. */
+  /** Asks the catalog to report from now on which position its readers wait for. */
   askForAwaited(): void {
     this.#awaited = 0;
     this.#send(serviceFrames.reportAwaited, {});
@@ -77,13 +87,19 @@ export class CatalogLink {
     this.#send(serviceFrames.leadership, notice);
   }
 
-  /** Sends all items of a state. Later calls of `sendChange` continue from this state. To be called once. */
+  /**
+   * Sends a snapshot of all items. Later calls of `sendChange` must continue from that snapshot's state. Call this only
+   * once.
+   */
   sendItems(state: ItemsSnapshot): void {
     this.#snapshot = state;
     this.#sendParts();
   }
 
-  /** Sends the change that leads to `position`, or queues a copy of it. With `mayWait`, it may be batched with later changes. */
+  /**
+   * Sends an encoded change, after which the market is at `position`. The change is queued instead while a snapshot is
+   * being sent. With `mayWait`, it may also be delayed briefly, to be sent together with later changes.
+   */
   sendChange(body: Uint8Array, position: Position, mayWait: boolean): void {
     const isAwaited = this.#awaited > this.#position;
     this.#position = position;

@@ -25,7 +25,8 @@ import { FakeConnection } from "./fake-connection.test-support.ts";
 const { feedItems, change } = serviceFrames;
 
 /**
- * A replica's change feed over a market of this many items, an unconnected catalog, and front-ends that hold leases.
+ * Creates a replica's change feed for a market with this many items, with fake lease holders and a factory for fake
+ * catalog connections.
  */
 function createFeed(t: TestContext, items = 3, leads = false) {
   const shop = openShop({
@@ -63,7 +64,10 @@ function createFeed(t: TestContext, items = 3, leads = false) {
     return { connection, link };
   };
   let sequence = 0;
-  /** Applies the next entry. */
+  /**
+   * Applies and publishes the next entry: an order for the items with these numbers, or an empty entry if there are
+   * none.
+   */
   const run = (...names: number[]): void => {
     applied.index = logIndex(applied.index + 1);
     if (names.length === 0) return feed.publish(applied.index, []);
@@ -126,7 +130,7 @@ test("a catalog receives all items first, then the changed rows of every entry",
   );
 });
 
-test("many items are sent in parts of one state, followed by the changes made meanwhile", async (t) => {
+test("a large snapshot of items reaches a catalog in several parts, followed by the changes made meanwhile", async (t) => {
   const { shop, feed, catalog, run } = createFeed(t, 40_000);
   const { connection, link } = catalog();
   feed.follow(link);
@@ -142,7 +146,7 @@ test("many items are sent in parts of one state, followed by the changes made me
   assert.equal(at?.position, shop.market.position);
 });
 
-longTest("parts wait for a catalog that reads slowly", (t) => {
+longTest("the replica pauses sending a snapshot while the catalog's connection is backed up", (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { feed, catalog } = createFeed(t, 40_000);
   const { connection, link } = catalog();
@@ -157,18 +161,21 @@ longTest("parts wait for a catalog that reads slowly", (t) => {
   }
 });
 
-longTest("a catalog that does not read its items while many changes queue up is disconnected", (t) => {
-  t.mock.timers.enable({ apis: ["setTimeout"] });
-  const { feed, catalog } = createFeed(t, 40_000);
-  const { connection, link } = catalog();
-  feed.follow(link);
-  connection.queuedBytes = wireLimits.queuedBytes / 2;
-  const large = new Uint8Array(1024 * 1024);
-  for (let i = 0; i < 32; i++) link.sendChange(large, position(1), false);
-  assert.equal(connection.closed, false);
-  link.sendChange(large, position(1), false);
-  assert.equal(connection.closed, true);
-});
+longTest(
+  "a catalog is disconnected if more than 32 MiB of changes queue up behind its unread snapshot",
+  (t) => {
+    t.mock.timers.enable({ apis: ["setTimeout"] });
+    const { feed, catalog } = createFeed(t, 40_000);
+    const { connection, link } = catalog();
+    feed.follow(link);
+    connection.queuedBytes = wireLimits.queuedBytes / 2;
+    const large = new Uint8Array(1024 * 1024);
+    for (let i = 0; i < 32; i++) link.sendChange(large, position(1), false);
+    assert.equal(connection.closed, false);
+    link.sendChange(large, position(1), false);
+    assert.equal(connection.closed, true);
+  },
+);
 
 test("a catalog that reads nothing is disconnected, and another one stays connected", (t) => {
   const { feed, catalog, run } = createFeed(t);
@@ -181,7 +188,7 @@ test("a catalog that reads nothing is disconnected, and another one stays connec
   assert.equal(catalogStateFrom(well.connection).at?.index, 2);
 });
 
-test("lease holders receive the same bytes for every change", (t) => {
+test("front-ends that hold a lease receive the same encoded change as catalogs", (t) => {
   const { feed, holders, catalog, run } = createFeed(t);
   run(0);
   assert.equal(holders.sent.length, 0);
@@ -207,7 +214,7 @@ test("when the feed restarts from a new state, its catalogs are disconnected", (
 });
 
 longTest(
-  "a change that exceeds a frame disconnects catalogs, and lease holders receive only its position",
+  "a change that is too large for one frame disconnects catalogs, and reaches lease holders without its rows",
   (t) => {
     const { shop, feed, holders, catalog } = createFeed(t, 100_000);
     holders.held = true;
@@ -221,7 +228,7 @@ longTest(
   },
 );
 
-test("a catalog that is waiting for the bootstrap still limits the supported rules version", (t) => {
+test("the feed's supported rules version accounts for an older catalog that is still waiting for the market to be created", (t) => {
   const market = emptyMarket();
   const leases = { held: false, broadcast: () => {} };
   const feed = new ChangeFeed({
@@ -240,7 +247,7 @@ test("a catalog that is waiting for the bootstrap still limits the supported rul
   assert.equal(feed.knownRules, latestRules);
 });
 
-test("a leader sends changes in bulk, unless a reader of the catalog waits for them", (t) => {
+test("a leader delays changes to send them to a catalog in bulk, unless a reader of that catalog waits for them", (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { shop, feed, catalog, run } = createFeed(t, 3, true);
   const { connection, link } = catalog();

@@ -19,7 +19,10 @@ import type { LeaseTable } from "./lease-table.ts";
 
 const encodedChange = preEncodedFrame(serviceFrames.change);
 
-/** A change larger than this is not sent as one frame; see `publish`. About 100,000 items of ordinary size. */
+/**
+ * The maximum size of the rows in one change frame: about 100,000 items of ordinary size. See `publish` for what
+ * happens to a larger change.
+ */
 const changeBytesMax = 8 * 1024 * 1024;
 
 export interface ChangeFeedHost {
@@ -43,8 +46,8 @@ export class ChangeFeed {
   }
 
   /**
-   * Sends the catalog all current items, then every change. If the market is still being created, this begins
-   * afterwards.
+   * Subscribes a catalog to the feed: sends it all current items, and then every change. If the market still lacks some
+   * initial items, sending begins once it has them all.
    */
   follow(link: CatalogLink): void {
     const { market, applied } = this.#host;
@@ -63,8 +66,8 @@ export class ChangeFeed {
   }
 
   /**
-   * Tells a catalog which front-ends to serve. A catalog whose version cannot enforce this is disconnected, and this
-   * returns false.
+   * Tells a catalog the minimum rules version of the front-ends that it may serve, if the market has one. If the
+   * catalog is too old to enforce that, disconnects it and returns false.
    */
   #sendGateNotice(link: CatalogLink, notice: LeadershipNotice): boolean {
     if (notice.gate === undefined) return true;
@@ -74,7 +77,7 @@ export class ChangeFeed {
     return canEnforce;
   }
 
-  /** Starts the catalogs that waited for the market to be complete. */
+  /** Starts the feed for the catalogs that were waiting for the market to have all its initial items. */
   #followWaiting(): void {
     if (this.#waiting.size === 0 || !isBootstrapped(this.#host.market)) return;
     const waiting = [...this.#waiting];
@@ -82,13 +85,16 @@ export class ChangeFeed {
     for (const link of waiting) this.follow(link);
   }
 
-  /** The newest version of the rules that all connected catalogs support, waiting ones included. */
+  /**
+   * The newest version of the market's rules that all connected catalogs support, including catalogs whose feed has not
+   * started yet.
+   */
   get knownRules(): number {
     const links = [...this.#catalogs, ...this.#waiting];
     return Math.min(latestRules, ...links.map((link) => link.knownRules));
   }
 
-  /** Whether a catalog waits for a later entry. */
+  /** Whether a reader of some catalog waits for a position that this replica has not reached. */
   get isAwaited(): boolean {
     for (const { awaited } of this.#catalogs) if (awaited > this.#host.market.position) return true;
     return false;
@@ -100,10 +106,10 @@ export class ChangeFeed {
   }
 
   /**
-   * Publishes an applied entry: the market is in the state after it, and `items` are the items that it changed. An
-   * entry without changes is published too, because followers wait for its position. If the rows exceed the largest
-   * frame, catalogs are disconnected and fetch all items again in parts; lease holders get the position without rows,
-   * and request the items that they need.
+   * Publishes an entry that was just applied. `items` are the items that it changed. An entry without changes is
+   * published too, because subscribers may wait for its position. If the rows are too large for one frame, catalogs are
+   * disconnected and fetch all items again in parts. Lease holders then get the position without rows, and request the
+   * items that they need.
    */
   publish(index: LogIndex, items: readonly ItemRow[]): void {
     const { market, leases, leads } = this.#host;

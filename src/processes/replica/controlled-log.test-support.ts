@@ -1,4 +1,7 @@
-/** A member of a memory log that a test can put into states which do not occur there on their own. */
+/**
+ * Wraps one member's in-memory log, so that a test can force states that such a log never reaches on its own, such as a
+ * leadership transfer or compacted entries.
+ */
 import type { LogIndex, Term } from "../../lib/units.ts";
 import type { MemoryLog } from "../../replication/log/memory-log.test-support.ts";
 import type { CommittedEntry, Leadership, Leases, ReplicatedLog } from "../../replication/log/port.ts";
@@ -21,7 +24,7 @@ export class ControlledLog implements ReplicatedLog {
     this.behind = behind;
   }
 
-  /** Begins or ends a leadership transfer, during which the leader may not append. */
+  /** Simulates the start (`true`) or end (`false`) of a leadership transfer, during which the leader may not append. */
   handOver(begun: boolean): void {
     this.#handingOver = begun;
     this.#listener(this.leadership);

@@ -12,7 +12,7 @@ function textsIn(value: unknown): readonly string[] {
   return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
 }
 
-test("any command can be traced, and its steps contain no text except kinds, reasons and item names", () => {
+test("the trace of any command contains no client-supplied text, only kinds, refusal reasons and item names", () => {
   fc.assert(
     fc.property(fc.array(someCommand, { minLength: 30, maxLength: 40 }), (all) => {
       const shop = openShop();

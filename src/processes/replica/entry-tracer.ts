@@ -8,9 +8,12 @@ import { excerpt } from "../../protocol/request-events.ts";
 import type { ReplicatedLog } from "../../replication/log/port.ts";
 import type { AppliedEntry } from "./applier.ts";
 
-/** A command is traced for at least this long, or until `lateAcknowledgementMs` after it was applied. */
+/**
+ * How long the leader keeps tracing a command that is not applied. Once the command is applied, tracing ends after
+ * `lateAcknowledgementMs`.
+ */
 const traceDurationMs = 10_000;
-/** How long to wait for slower followers, which may acknowledge an entry after it was applied. */
+/** How long to keep tracing an applied command, because slower followers may acknowledge its entry later. */
 const lateAcknowledgementMs = 500;
 
 interface TracedCommand {
@@ -55,7 +58,7 @@ const isRestock = (change: { kind: string }): change is { kind: string; item: It
 
 export class EntryTracer {
   readonly #host: EntryTracerHost;
-  /** This map stays small, because front-ends trace only a sample of their requests. */
+  /** The commands being traced. This map stays small, because front-ends trace only a sample of their requests. */
   readonly #traced = new Map<Command, TracedCommand>();
 
   constructor(host: EntryTracerHost) {
@@ -96,7 +99,10 @@ export class EntryTracer {
     }
   }
 
-  /** Call this for the entries that this replica has proposed. */
+  /**
+   * Reports the outcomes of the traced commands in an applied entry. Call this only for entries that this replica
+   * proposed.
+   */
   applied({ index: entry, commands, replies, journal }: AppliedEntry): void {
     const { process, now } = this.#host;
     if (process.tracesRequests === true) this.#reportRestocks(journal);

@@ -1,4 +1,6 @@
-/** Translates the events of an order replica's log, store and leases to those that `watch` shows. */
+/**
+ * Translates the events of an order replica's log, store and leases into the process events that `bazaar watch` shows.
+ */
 import { unreachable } from "../../lib/assert.ts";
 import type { LogIndex } from "../../lib/units.ts";
 import type { Market } from "../../market/state/market.ts";
@@ -9,10 +11,16 @@ import type { EngineLogEvent } from "../../replication/external/engine-log.ts";
 import type { LeaseTable } from "./lease-table.ts";
 import { groupMembers } from "./status.ts";
 
-/** While someone watches, commits are reported at most this often. */
+/**
+ * The minimum interval between two `entries-committed` events. They are emitted only while somebody runs `bazaar
+ * watch`.
+ */
 const commitEventEveryMs = 100;
 
-/** Converts an event of the embedded log. `createDiskSpaceReporter` handles `room`, because the store may lack disk space too. */
+/**
+ * Converts an event of the embedded Raft log to a process event. `room` events (disk space) go to
+ * `createDiskSpaceReporter` instead, because the store may lack disk space too.
+ */
 export function fromEmbeddedLogEvent(event: Exclude<EmbeddedEvent, { readonly kind: "room" }>): ProcessEvent {
   switch (event.kind) {
     case "peer-connected":
@@ -64,7 +72,7 @@ export function fromEmbeddedLogEvent(event: Exclude<EmbeddedEvent, { readonly ki
   }
 }
 
-/** Converts an event of a log on an external engine. */
+/** Converts an event of a log that is kept in etcd or PostgreSQL to a process event. */
 export function fromEngineLogEvent(event: EngineLogEvent): ProcessEvent {
   switch (event.kind) {
     case "role-changed": {
@@ -87,7 +95,10 @@ export function fromEngineLogEvent(event: EngineLogEvent): ProcessEvent {
   }
 }
 
-/** Reports the disk as full while the log, the store or both lack space on it. */
+/**
+ * Returns a callback through which the log and the store report whether they have disk space. It emits `disk-full` when
+ * either lacks space, and `disk-freed` when both have space again.
+ */
 export function createDiskSpaceReporter(host: ProcessHost): (part: "log" | "store", room: boolean) => void {
   const partsWithoutSpace = new Set<string>();
   return (part, room) => {
@@ -130,17 +141,17 @@ export function createCommitReporter(
   };
 }
 
-/** A store that is being rebuilt from the log. */
+/** Tracks the rebuilding of a replica's store from its log. */
 export interface StoreRecovery {
   readonly isInProgress: boolean;
-  /** The replica has applied the entries up to `index`. */
+  /** Call this when the replica has applied the entries up to `index`. */
   applied(index: LogIndex): void;
 }
 
 /**
- * Emits `recovery-finished` once a rebuilt store includes the entries up to `through`, the log's last one when the
- * rebuild began. `finish` makes that durable; it resolves to false if that fails before this process ends, and the
- * next start then goes on.
+ * Emits `recovery-finished` once a store that is being rebuilt includes the entries up to `through`, the last log index
+ * when the rebuild began. `finish` durably marks the rebuild as complete. It resolves to false if this process ends
+ * first; the next start then continues the rebuild.
  */
 export function trackStoreRecovery(
   host: ProcessHost,

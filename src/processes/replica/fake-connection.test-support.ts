@@ -13,10 +13,10 @@ export class FakeConnection
 {
   readonly frames: SentFrame[] = [];
   closed = false;
-  /** The number of unread bytes to report. */
+  /** The number of bytes that this fake reports as waiting to be sent. Tests set it to simulate a slow reader. */
   queuedBytes = 0;
   #sent = Promise.withResolvers<void>();
-  /** Frames that wait for the next `send`. */
+  /** Frames queued by `sendWithNext`, which the next call of `send` delivers. */
   readonly #unsent: SentFrame[] = [];
 
   sendWithNext<T>({ kind, write }: Outgoing<T>, value: T): boolean {
@@ -55,7 +55,7 @@ export class FakeConnection
     }
   }
 
-  /** Casts this fake to the `Connection` class that links require. */
+  /** Casts this fake to `Connection`, for code that requires the real class. */
   asConnection(): Connection {
     return this as unknown as Connection;
   }

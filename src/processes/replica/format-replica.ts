@@ -1,4 +1,7 @@
-/** Creates the log of a new replica. The supervisor does this, without the rest of a replica's code. */
+/**
+ * Creates the log of a new replica. This is a separate module so that the supervisor can use it without loading the
+ * rest of the replica's code.
+ */
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { replicaId } from "../../lib/units.ts";

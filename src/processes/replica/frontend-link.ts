@@ -14,9 +14,9 @@ export class FrontendLink {
   readonly name: string;
   /** Receives the replies to the front-end's read requests. */
   readonly requester: Requester;
-  /** The newest version of the market's rules that the front-end reports that it supports. */
+  /** The newest version of the market's rules that this front-end supports, according to its own report. */
   knownRules = 1;
-  /** The submissions of the next frame that are traced. */
+  /** Identifies the submissions in the front-end's next frame that belong to traced requests. */
   readonly traced: { readonly correlationId: number; readonly request: number }[] = [];
   readonly #connection: Connection;
   readonly #outcomes: FrameBatcher<SubmissionOutcome>;
@@ -38,7 +38,7 @@ export class FrontendLink {
     this.#outcomes.add({ kind: "failed", correlationId, code });
   }
 
-  /** Sends a frame at once. A front-end that does not read is disconnected. */
+  /** Sends a frame at once. If the send buffer is full because the front-end is not reading, closes the connection. */
   send<T>(frame: Outgoing<T>, value: T): void {
     sendOrDisconnect(this.#connection, frame, value);
   }

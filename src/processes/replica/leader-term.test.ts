@@ -16,7 +16,7 @@ function append(leaderTerm: LeaderTerm, index: number, commands: readonly Comman
   leaderTerm.appended(logIndex(index), commands.length, writeSet);
 }
 
-test("the replica crashes if an entry changes an item that was not invalidated", () => {
+test("the leader's safety check throws if an applied entry changed an item that was not invalidated", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
   append(leaderTerm, 1, [order(inSession(0), "buy", named("Lamp", 1))]);
   assert.throws(
@@ -25,7 +25,7 @@ test("the replica crashes if an entry changes an item that was not invalidated",
   );
 });
 
-test("the leader knows the positions of its commands before they are applied", () => {
+test("the leader tracks the position and the ticks of entries that are appended but not yet applied", () => {
   const leaderTerm = new LeaderTerm(term(4), position(10));
   append(leaderTerm, 7, [session, tick]);
   append(leaderTerm, 9, [tick]);
@@ -41,7 +41,7 @@ test("the leader knows the positions of its commands before they are applied", (
     writeSets: leaderTerm.writeSets,
   });
   leaderTerm.applied(logIndex(7), position(12), []);
-  // The log appends an entry of its own between two of the leader's.
+  // Entry 8 is an internal entry that the log itself appended between the leader's two entries.
   leaderTerm.applied(logIndex(8), position(12), []);
   assert.deepEqual(leaderTerm.unapplied, {
     ticks: 1,
@@ -67,13 +67,13 @@ test("the leader knows the positions of its commands before they are applied", (
   assert.equal(leaderTerm.position, 13);
 });
 
-test("the replica crashes if an entry is applied at an unexpected position", () => {
+test("the leader's safety check throws if an entry is applied at a different position than predicted", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
   append(leaderTerm, 1, [tick]);
   assert.throws(() => leaderTerm.applied(logIndex(1), position(2), []), /expected entry 1 to end at 1/);
 });
 
-test("the replica crashes if an appended entry is skipped", () => {
+test("the leader's safety check throws if an entry that it appended is skipped", () => {
   const leaderTerm = new LeaderTerm(term(1), position(0));
   append(leaderTerm, 1, [tick]);
   assert.throws(() => leaderTerm.applied(logIndex(2), position(1), []), /expected entry 1 to end/);

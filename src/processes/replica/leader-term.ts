@@ -1,7 +1,7 @@
 /**
- * The term in which this replica leads. It begins once the replica has applied everything that earlier leaders
- * appended. From then on only this replica appends commands, so it knows the position of each command long before it
- * is applied.
+ * Tracks the entries that this replica appends during one term as leader. Tracking begins once the replica has applied
+ * everything that earlier leaders appended. From then on only this replica appends commands, so it knows the position
+ * of each command long before the command is applied.
  */
 
 import { assert } from "../../lib/assert.ts";
@@ -13,7 +13,7 @@ import type { ItemRow } from "../../market/tables/rows.ts";
 /** An entry of this term that is appended and not yet applied. */
 interface PendingEntry {
   readonly index: LogIndex;
-  /** The position of its last command. */
+  /** The market's position after the entry's last command. */
   readonly position: Position;
   readonly writeSet: WriteSet;
   /** The number of items in the market when the entry was appended. */
@@ -28,7 +28,7 @@ export class LeaderTerm {
   /** The entries that are appended and not yet applied, ascending by index. The log limits how many can be uncommitted. */
   readonly #pending: PendingEntry[] = [];
 
-  /** `applied` is the position after everything that was in the log when the term began. */
+  /** `applied` is the market's position after applying every entry that was in the log when the term began. */
   constructor(term: Term, applied: Position) {
     this.term = term;
     this.#position = applied;
@@ -47,7 +47,7 @@ export class LeaderTerm {
 
   readonly writeSets = (): readonly WriteSet[] => this.#pending.map(({ writeSet }) => writeSet);
 
-  /** Call this when this replica has appended an entry with this number of commands in this term. */
+  /** Records an entry that this replica has just appended. `commands` is the number of commands in it. */
   appended(index: LogIndex, commands: number, writeSet: WriteSet): void {
     this.#position = position(this.#position + commands);
     this.#pending.push({
@@ -58,7 +58,10 @@ export class LeaderTerm {
     });
   }
 
-  /** Call this when an entry of this term is applied. `reached` is the market's position after it. */
+  /**
+   * Call this when an entry of this term is applied. `reached` is the market's position after it. Throws if that
+   * position, or the changed items, differ from what was predicted when the entry was appended.
+   */
   applied(index: LogIndex, reached: Position, changed: readonly ItemRow[]): void {
     const [first] = this.#pending;
     if (first === undefined || first.index > index) return;

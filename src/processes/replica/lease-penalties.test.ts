@@ -4,7 +4,7 @@ import { LeasePenalties, penaltyLimits } from "./lease-penalties.ts";
 
 const { penaltyMs, penaltyMsMax, resetAfterMs, namesMax } = penaltyLimits;
 
-test("a slow front-end gets no lease for a while, and for longer each time up to a limit", () => {
+test("a front-end that delays writes is refused a lease for a period that doubles with each penalty, up to a limit", () => {
   const penalties = new LeasePenalties();
   assert.ok(penalties.allows("frontend-1", 0));
   let now = 0;
@@ -17,14 +17,14 @@ test("a slow front-end gets no lease for a while, and for longer each time up to
   assert.ok(penalties.allows("frontend-2", now), "the others are not concerned");
 });
 
-test("further delays during a penalty do not extend it", () => {
+test("penalizing a front-end again during its lease penalty does not extend the penalty", () => {
   const penalties = new LeasePenalties();
   penalties.penalize("frontend-1", 0);
   penalties.penalize("frontend-1", penaltyMs / 2);
   assert.ok(penalties.allows("frontend-1", penaltyMs));
 });
 
-test("after a long time without delays the next penalty is short again", () => {
+test("a front-end's lease penalty returns to its initial length after a long time without penalties", () => {
   const penalties = new LeasePenalties();
   penalties.penalize("frontend-1", 0);
   const later = penaltyMs + resetAfterMs + 1;
@@ -32,7 +32,7 @@ test("after a long time without delays the next penalty is short again", () => {
   assert.ok(penalties.allows("frontend-1", later + penaltyMs));
 });
 
-test("penalties are kept for a limited number of front-ends, and the oldest is dropped first", () => {
+test("lease penalties are kept for a limited number of front-ends, and the oldest is dropped first", () => {
   const penalties = new LeasePenalties();
   for (let i = 0; i <= namesMax; i++) penalties.penalize(`frontend-${i}`, i);
   assert.ok(penalties.allows("frontend-0", namesMax));

@@ -1,19 +1,22 @@
 /**
  * Refuses leases to slow front-ends. Every write waits until all lease holders have acknowledged its invalidation, so
- * one slow holder delays all writes. A front-end that does so gets no lease for a while, and for longer each time.
- * Without a lease it still answers reads, by asking other processes instead of its cache. Penalties are kept by name,
- * across connections and sessions.
+ * one slow holder delays all writes. A front-end that delays writes gets no lease for a while, and for longer each
+ * time. Without a lease it still answers reads, by asking other processes instead of its cache. Penalties are kept by
+ * the front-end's name, so they outlast connections and sessions.
  */
 
 export const penaltyLimits = {
-  /** A slower acknowledgement counts as delaying writes. A healthy holder takes one or two milliseconds. */
+  /**
+   * A front-end is penalized if it takes longer than this to acknowledge an invalidation. A healthy one takes one or
+   * two milliseconds.
+   */
   slowMs: 100,
   /** Length of the first penalty. Each further one is twice as long, up to the maximum. */
   penaltyMs: 1_000,
   penaltyMsMax: 16_000,
   /** After this long without a penalty, the next one has the initial length again. */
   resetAfterMs: 60_000,
-  /** Number of remembered names. The oldest are dropped first. */
+  /** The maximum number of front-ends whose penalties are remembered. The oldest are dropped first. */
   namesMax: 64,
 } as const;
 
@@ -31,7 +34,7 @@ export class LeasePenalties {
     return penalty === undefined || now >= penalty.refusedUntil;
   }
 
-  /** Records that this front-end delayed writes. While a penalty is running it is not extended. */
+  /** Starts a penalty for a front-end that delayed writes. Does nothing if a penalty is already running. */
   penalize(name: string, now: number): void {
     const before = this.#penalties.get(name);
     if (before !== undefined && now < before.refusedUntil) return;

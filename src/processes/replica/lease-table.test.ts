@@ -15,7 +15,7 @@ import { LeaseTable } from "./lease-table.ts";
 
 const leaseMs = 200;
 
-/** A fake log that grants leases and records the calls. */
+/** A fake of the replicated log's lease interface. It grants leases and records the calls. */
 class FakeLeases {
   readonly live = new Set<number>();
   readonly calls: string[] = [];
@@ -70,7 +70,7 @@ function createTable() {
 
 const scope: InvalidationScope = { kind: "items", items: [itemId(5)] };
 
-test("a session starts at the newest appended position, and can be renewed", () => {
+test("a lease session starts at the position of the newest appended command, and keeps that start when it is renewed", () => {
   const { state, events, frontend } = createTable();
   state.leaderTerm?.appended(
     logIndex(9),
@@ -88,13 +88,13 @@ test("a session starts at the newest appended position, and can be renewed", () 
   assert.deepEqual(events, ["lease-granted frontend-1 1"]);
 });
 
-test("each front-end has its own session, and gets a new one if the old one cannot be renewed", () => {
+test("each front-end has its own lease session, and gets a new one if the old one cannot be renewed", () => {
   const { leases, events, frontend } = createTable();
   const [one, two] = [frontend("a"), frontend("b")];
   assert.deepEqual([one.ask(0)?.session, two.ask(0)?.session], [1, 2]);
   leases.live.delete(1);
   assert.equal(one.ask(1)?.session, 3);
-  // A session number is valid only on its own connection.
+  // The other front-end's session is unaffected, and can still be renewed.
   assert.equal(two.ask(2)?.session, 2);
   assert.deepEqual(events, [
     "lease-granted a 1",
@@ -104,29 +104,30 @@ test("each front-end has its own session, and gets a new one if the old one cann
   ]);
 });
 
-test("no lease is granted, and no request answered, while this replica may not append", () => {
+test("a replica that is not acting as leader ignores lease requests", () => {
   const { state, table, frontend } = createTable();
   state.leaderTerm = undefined;
   assert.equal(frontend("a").ask(0), undefined);
   assert.equal(table.held, false);
 });
 
-test("a request sent before the first grant arrived does not start a second session", () => {
+test("a lease request that was sent before the first grant arrived does not start a second session", () => {
   const { state, frontend } = createTable();
   const one = frontend("a");
   assert.equal(one.ask(0)?.session, 1);
   assert.equal(one.ask(0), undefined);
   assert.equal(one.ask(1)?.session, 1);
-  // The front-end knows its session but requests another, so it has lost the first.
+  // The front-end has renewed session 1 and now asks for a new one. That means it has lost session 1, so it gets a new
+  // session.
   assert.equal(one.ask(0)?.session, 2);
-  // That session expired before the front-end knew of it, so the next lease is delayed.
+  // Session 2 expires without ever being used, so the front-end is penalized and must wait for its next lease.
   state.now += 2 * leaseMs;
   assert.equal(one.ask(0), undefined);
   state.now += penaltyLimits.penaltyMs;
   assert.ok(one.ask(0) !== undefined);
 });
 
-test("a holder that delays writes gets no lease for a while", () => {
+test("a front-end that is slow to acknowledge an invalidation gets no lease until its penalty ends", () => {
   const { state, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -140,7 +141,7 @@ test("a holder that delays writes gets no lease for a while", () => {
   assert.equal(one.ask(0)?.session, 2);
 });
 
-test("a holder that acknowledges only the first of two entries counts as delaying writes", () => {
+test("a lease holder that acknowledges only the first of two invalidations is penalized as slow", () => {
   const { state, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -152,7 +153,7 @@ test("a holder that acknowledges only the first of two entries counts as delayin
   assert.equal(one.ask(1), undefined);
 });
 
-test("a holder that acknowledges in time keeps its lease, however many entries there are", () => {
+test("a lease holder that acknowledges each invalidation in time keeps its lease", () => {
   const { state, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -164,7 +165,7 @@ test("a holder that acknowledges in time keeps its lease, however many entries t
   }
 });
 
-test("every holder is told at once which items an entry may change", () => {
+test("an invalidation is sent at once to every lease holder, and not to other front-ends", () => {
   const { table, frontend } = createTable();
   const [one, two, three] = [frontend("a"), frontend("b"), frontend("c")];
   one.ask(0);
@@ -177,7 +178,7 @@ test("every holder is told at once which items an entry may change", () => {
   );
 });
 
-test("a holder whose lease has expired receives no more messages", () => {
+test("a front-end whose lease has expired receives no more invalidations", () => {
   const { state, table, events, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -204,7 +205,7 @@ test("acknowledgements and lease releases reach the log only if they belong to t
   assert.equal(table.held, false);
 });
 
-test("a closed connection does not end the lease", () => {
+test("when a front-end's connection closes, its lease stays valid in the log until it expires", () => {
   const { leases, table, frontend } = createTable();
   const one = frontend("a");
   one.ask(0);
@@ -226,7 +227,7 @@ test("a recall asks every holder to give up its lease, even one that was refused
   assert.deepEqual(leases.calls, ["1 ends"]);
 });
 
-test("session numbers are never reused, not even in another term", () => {
+test("lease session numbers are never reused, not even in a later term", () => {
   const { state, table, frontend } = createTable();
   const one = frontend("a");
   assert.equal(one.ask(0)?.session, 1);
@@ -235,7 +236,10 @@ test("session numbers are never reused, not even in another term", () => {
   assert.deepEqual(one.ask(1), { request: 2, term: 5, session: 2, remainingMs: leaseMs, start: 50 });
 });
 
-/** A session that has claimed item 5 by name. `append` appends an entry that changes these items. */
+/**
+ * Creates a lease table in which one front-end has claimed item 5 by name, that is, acknowledged its invalidation in
+ * advance. `append` simulates an entry that changes the given items.
+ */
 function tableWithClaim() {
   const made = createTable();
   const { table, frontend } = made;
@@ -250,7 +254,7 @@ function tableWithClaim() {
   return { ...made, one, append };
 }
 
-test("an entry covered by a claim is acknowledged on the holder's behalf, and the holder is notified with the next frame", () => {
+test("if a front-end has claimed an entry's items in advance, the leader acknowledges the entry for it and notifies it later", () => {
   const { leases, table, frontend, one, append } = tableWithClaim();
   const other = frontend("b");
   other.ask(0);
@@ -269,7 +273,7 @@ test("an entry covered by a claim is acknowledged on the holder's behalf, and th
   );
 });
 
-test("an entry is not covered by a partial claim, an ended claim, or another session's claim", () => {
+test("the leader waits for a front-end's acknowledgement if its advance claim is partial, has ended, or belongs to another session", () => {
   const cases: readonly ((made: ReturnType<typeof tableWithClaim>) => void)[] = [
     ({ append }) => append(1, 5, 6),
     ({ table }) => table.invalidate(logIndex(1), position(41), scope),
@@ -298,7 +302,7 @@ test("an entry is not covered by a partial claim, an ended claim, or another ses
   }
 });
 
-test("an entry covered by a claim is acknowledged together with the entry before it, and never counts as slow", () => {
+test("an entry that a front-end claimed in advance counts as acknowledged once the front-end acknowledges the entry before it", () => {
   const { leases, state, table, one, append } = tableWithClaim();
   append(1, 6);
   append(2, 5);
@@ -309,7 +313,7 @@ test("an entry covered by a claim is acknowledged together with the entry before
   assert.equal(one.ask(1)?.session, 1);
 });
 
-test("a refused lease request is tried once more after a barrier, unless it is outdated by then", async () => {
+test("a lease request that the log refuses is retried once after a majority confirms the leader, unless it is outdated by then", async () => {
   const { leases, state, table, frontend } = createTable();
   const [late, waiting, gone, repeated] = [frontend("a"), frontend("b"), frontend("c"), frontend("d")];
   leases.granting = false;

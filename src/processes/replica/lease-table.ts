@@ -1,14 +1,16 @@
 /**
- * The leader's side of leases: which front-end holds which session, and the messages between them (protocol/lease.ts).
- * The log decides whether a lease is valid, and delays commits until lease holders have acknowledged or their leases
- * have expired.
+ * The leader's side of cache leases: which front-end holds which lease session, and the messages between them
+ * (protocol/lease.ts). The log decides whether a lease is valid, and delays commits until lease holders have
+ * acknowledged or their leases have expired.
  *
  * Each session is one lease holder in the log, and belongs to one connection. When the connection ends, the session
  * ends but the lease does not: the front-end may not have noticed yet, and answers from its cache until the lease
- * expires. The log waits for that.
+ * expires. The log waits for that expiry.
  *
- * If a session's claims cover an entry, the leader acknowledges the entry to the log on the holder's behalf. The frames
- * about claims leave with the next other frame: the pushed change or a grant, at the latest.
+ * A front-end may *claim* items that it is about to write, which acknowledges their invalidation in advance. An entry
+ * that changes only claimed items is *covered*, and the leader acknowledges it to the log on the front-end's behalf.
+ * Frames about claims are not sent on their own. They leave with the next other frame, at the latest with the pushed
+ * change or a grant.
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
@@ -40,14 +42,14 @@ export interface LeaseTableHost {
   leaderTerm(): LeaderTerm | undefined;
   /** Monotonic clock, in milliseconds. */
   now(): number;
-  /** Called when a session begins or ends, not when it is renewed. */
+  /** Called when a lease session begins or ends, but not when it is renewed. */
   onEvent(event: Extract<ProcessEvent, { kind: "lease-granted" | "lease-ended" }>): void;
 }
 
 const encodedInvalidation = preEncodedFrame(serviceFrames.invalidation);
 const encodedCoveredInvalidation = preEncodedFrame(serviceFrames.coveredInvalidation);
 
-/** The connection to a front-end. A front-end that does not read is disconnected. */
+/** The connection to a front-end. Sending on it closes it if the front-end has stopped reading. */
 type LeaseLink = Pick<FrontendLink, "name" | "send" | "sendWithNext">;
 
 /** An invalidation that must be acknowledged, and when it was sent. */
@@ -57,28 +59,34 @@ interface SentInvalidation {
 }
 
 interface Session {
-  /** Identifies the lease holder, both in the log and to the front-end. */
+  /** The session number, which identifies the lease holder both in the log and in frames to the front-end. */
   readonly number: number;
   readonly start: Position;
   /** When the lease has certainly expired unless renewed, even if the front-end's clock runs slower than ours. */
   expiresAtMs: number;
   /** Whether the front-end has shown that it received the grant. */
   confirmed: boolean;
-  /** An invalidation that the holder has yet to acknowledge, if there is any. Only one at a time is timed. */
+  /**
+   * An invalidation that the lease holder has not acknowledged yet, if any. Used to detect slow holders; only one
+   * invalidation at a time is timed.
+   */
   unacknowledged: SentInvalidation | undefined;
   lastUncovered: SentInvalidation;
-  /** The latest invalidation, covered or not. */
+  /** The log index of the latest invalidation sent to this holder, whether or not the holder must acknowledge it. */
   lastSent: LogIndex;
-  /** The items of all open claims, and the number of the newest claim. Undefined if no claim is open. */
+  /**
+   * The items whose invalidations the holder has acknowledged in advance (its open claims), and the number of its
+   * newest claim. Undefined if no claim is open.
+   */
   claims: { readonly keys: Set<ClaimKey>; through: number } | undefined;
 }
 
 export class LeaseTable {
-  /** Number of entries for which holders were told to drop something. */
+  /** The number of entries so far whose invalidation named at least one item or list. */
   invalidations = 0;
   readonly #host: LeaseTableHost;
   readonly #sessions = new Map<LeaseLink, Session>();
-  /** Each front-end's newest request, if it waits for a barrier. */
+  /** Lease requests that will be retried once a majority has confirmed this leader; at most one per front-end. */
   readonly #deferred = new Map<LeaseLink, LeaseRequest>();
   /** The last session number. It is never reset in this process, so that no number is reused in a later term. */
   #lastNumber = 0;
@@ -105,7 +113,10 @@ export class LeaseTable {
     return false;
   }
 
-  /** Renews the requested session or begins a new one. If neither is possible there is no answer. */
+  /**
+   * Handles a front-end's lease request: renews its session or begins a new one. If neither is possible, the request
+   * gets no answer.
+   */
   request(link: LeaseLink, leaseRequest: LeaseRequest): void {
     const { request, session } = leaseRequest;
     const isRetry = this.#deferred.get(link) === leaseRequest;
@@ -126,14 +137,15 @@ export class LeaseTable {
         return;
       }
     } else if (held !== undefined && !held.confirmed) {
-      // The front-end has not received the first grant yet. With a second session on this connection, nobody would
-      // acknowledge for the first.
+      // The front-end has not received its first grant yet, so ignore this request. If a second session replaced the
+      // first, nobody would acknowledge invalidations for the first.
       return;
     }
     const number = ++this.#lastNumber;
     const remainingMs = this.#host.leases.grant(number, true);
     if (remainingMs === undefined) {
-      // An old session stays until it expires, because the front-end relies on it until then.
+      // The log grants no lease now. Keep any existing session until it expires, because the front-end relies on it
+      // until then.
       if (held === undefined && !isRetry) this.#retryAfterBarrier(link, leaseRequest);
       return;
     }
@@ -153,12 +165,16 @@ export class LeaseTable {
     this.#host.onEvent({ kind: "lease-granted", holder: link.name, session: number });
   }
 
-  /** A quiesced leader has no recently confirmed round, from which a lease could count. */
+  /**
+   * Retries a refused lease request after a majority has confirmed this leader. A lease counts from the last confirmed
+   * heartbeat round, and an idle leader has no recent one.
+   */
   #retryAfterBarrier(link: LeaseLink, request: LeaseRequest): void {
     this.#deferred.set(link, request);
     const receivedMs = this.#host.now();
     this.#host.barrier().then(() => {
-      // The holder measures its lease from when it sent the request. A late grant would be useless, and would only delay writes.
+      // The front-end measures its lease from when it sent the request. A late grant would be useless to it, and would
+      // only delay writes.
       const isRecent = this.#host.now() - receivedMs < leaseTimes.renewEveryMs;
       if (isRecent && this.#deferred.get(link) === request) this.request(link, request);
     }, ignoreOperatingFailure);
@@ -172,7 +188,8 @@ export class LeaseTable {
       this.#penalizeIfSlow(link, held);
       held.unacknowledged = index < held.lastUncovered.index ? held.lastUncovered : undefined;
     }
-    // All entries after the last one that required an acknowledgement are covered by claims.
+    // If nothing else awaits an acknowledgement, the front-end has claimed all later entries in advance, so acknowledge
+    // those too.
     const includesCovered = held.unacknowledged === undefined && held.lastSent > index;
     this.#host.leases.acknowledge(session, includesCovered ? held.lastSent : index);
   }
@@ -186,7 +203,10 @@ export class LeaseTable {
     if (held.claims.keys.size > claimLimits.itemsPerSession) this.#endClaims(link, held);
   }
 
-  /** Ends all open claims. Call it when no submitted command waits for an entry. Ending claims early is always safe. */
+  /**
+   * Ends the open item claims (advance acknowledgements) of all front-ends. Call it when no submitted command is
+   * waiting to be appended. Ending claims early is always safe.
+   */
   endClaims(): void {
     for (const [link, session] of this.#sessions) this.#endClaims(link, session);
   }
@@ -201,18 +221,18 @@ export class LeaseTable {
   #penalizeIfSlow(link: LeaseLink, { unacknowledged, confirmed, expiresAtMs }: Session): void {
     const now = this.#host.now();
     const slow = unacknowledged !== undefined && now - unacknowledged.at > penaltyLimits.slowMs;
-    // A session that expired before its holder knew of it delayed writes without any benefit.
+    // Also penalize a session that expired before the front-end ever used it: it delayed writes without any benefit.
     if (slow || (!confirmed && now >= expiresAtMs)) this.#penalties.penalize(link.name, now);
   }
 
-  /** The front-end has given up its session. */
+  /** Handles a front-end's notice that it has given up its lease, so that commits no longer wait for it. */
   end(link: LeaseLink, { session }: LeaseEnd): void {
     if (this.#sessions.get(link)?.number !== session) return;
     this.#host.leases.end(session);
     this.leave(link);
   }
 
-  /** Removes the session of this connection. Its lease is left to expire. */
+  /** Removes the lease session of this connection. The lease stays valid in the log until it expires. */
   leave(link: LeaseLink): void {
     this.#deferred.delete(link);
     const held = this.#sessions.get(link);
@@ -221,14 +241,15 @@ export class LeaseTable {
     this.#host.onEvent({ kind: "lease-ended", holder: link.name, session: held.number });
   }
 
-  /** Removes all sessions: they belong to a term that is over. */
+  /** Removes all lease sessions. Call this when the leader's term ends. */
   dropAll(): void {
     for (const link of [...this.#sessions.keys()]) this.leave(link);
   }
 
   /**
-   * Call this when an entry is appended: tells every holder to drop the items that it may change. The entry is
-   * covered for a session that has claimed all of `toClaim`; without `toClaim`, it is never covered.
+   * Call this when an entry is appended: tells every lease holder to drop the items that the entry may change. A holder
+   * that has claimed all of `toClaim` in advance need not acknowledge the invalidation. If `toClaim` is undefined,
+   * every holder must.
    */
   invalidate(
     index: LogIndex,
@@ -248,7 +269,8 @@ export class LeaseTable {
       if (expiresAtMs <= sent.at) this.#expire(link);
       else if (claims !== undefined && toClaim?.every((item) => isClaimed(claims.keys, item))) {
         link.sendWithNext(encodedCoveredInvalidation, body);
-        // Acknowledgements are cumulative, so this one must wait for those of earlier entries.
+        // Acknowledgements are cumulative, so acknowledge on the holder's behalf only if it has acknowledged all
+        // earlier entries.
         if (session.unacknowledged === undefined) acknowledging.push(session.number);
       } else {
         link.send(encodedInvalidation, body);
@@ -256,7 +278,7 @@ export class LeaseTable {
         session.unacknowledged ??= sent;
       }
     }
-    // Acknowledge last, because the log may commit during the call.
+    // Acknowledge only after the loop above, because the log may commit the entry during this call.
     for (const holder of acknowledging) this.#host.leases.acknowledge(holder, index);
   }
 
@@ -286,7 +308,8 @@ export class LeaseTable {
     session.expiresAtMs = this.#host.now() + remainingMs * leaseTimes.driftMargin;
     const { number, start } = session;
     const grant = { request, term, session: number, remainingMs, start };
-    // End open claims before each grant. Otherwise a refused or delayed command would keep the holder's readers waiting.
+    // End the holder's open claims before each grant. Its reads of claimed items wait until then, so a refused or
+    // delayed command would otherwise block them.
     this.#endClaims(link, session);
     link.send(serviceFrames.leaseGrant, grant);
   }

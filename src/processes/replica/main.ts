@@ -55,17 +55,21 @@ const divergenceCheckMs = 5_000;
 const lastFlushMs = 10_000;
 
 /**
- * SQLite checkpoints its write-ahead log after this many pages (of `bytes` each): as many as fit into a segment of
- * the replicated log, within these bounds. A checkpoint of 16 MiB delayed the log's writes to the same disk by up to 90 ms.
+ * Bounds for the number of pages (of `bytes` each) after which SQLite checkpoints its write-ahead log. Within them, the
+ * number is what fits into one segment of the replicated log. The maximum is low because a checkpoint of 16 MiB delayed
+ * the log's writes to the same disk by up to 90 ms.
  */
 const checkpointPages = { min: 32, max: 512, bytes: 4_096 } as const;
 
-/** Loaded only by a replica that has no peers and has lost its database. The module reads real files, which the simulator lacks. */
+/**
+ * Imports the advice for a lost database on demand, because that module reads real files, which the simulator lacks.
+ * Only a replica without peers that has lost its database needs it.
+ */
 const loadLostDatabase = () => import("../../storage/backup/lost-database.ts");
 
 interface ReplicaStorage extends LoadedStore {
   readonly openedLog: OpenedLog;
-  /** Tracks the rebuild of the store, if a damaged database was quarantined. */
+  /** Tracks the rebuild of the store after a damaged database was quarantined. Undefined if there is no rebuild. */
   readonly recovery: StoreRecovery | undefined;
   /** Ends the process because the log lacks entries that this replica has applied. */
   readonly onLostLog: (lost: LostLog) => void;
@@ -76,7 +80,9 @@ interface ReplicaContext extends ReplicaStorage {
   readonly config: OrderConfig;
   readonly host: ProcessHost;
   readonly random: Random;
-  /** Identifies this replica when it requests another replica's state, rules version or archive progress. */
+  /**
+   * The hello frame with which this replica connects to a peer to request its state, rules version or archive progress.
+   */
   readonly copierHello: Hello;
   /** The current addresses of all replicas, including this one. */
   members: readonly ServiceAddress[];
@@ -85,7 +91,7 @@ interface ReplicaContext extends ReplicaStorage {
 const peersOf = ({ members, config }: ReplicaContext): readonly ServiceAddress[] =>
   members.filter(({ id }) => id !== config.id);
 
-/** Resolves once the replica listens and takes part in its group. */
+/** Starts an order replica. Resolves once it listens and takes part in replication. */
 export async function startOrderReplica(config: OrderConfig, host: ProcessHost): Promise<RunningProcess> {
   const { cluster, name, id, directory } = config;
   const random = seededRandom(randomBytes(6).readUIntLE(0, 6));
@@ -142,7 +148,7 @@ async function openStorage(config: OrderConfig, host: ProcessHost, random: Rando
   const { needsRebuild, ...loaded } = await openStore(config, host, (isFull) => onStoreSpace(!isFull));
   const { store, stored, market } = loaded;
   const reportLostLog = ({ message }: LostLog): OperatingFailure => {
-    // No other replica may lead on a log that ends before this position.
+    // Report this position to the supervisor, so that no other replica becomes leader with a log that ends before it.
     host.reached?.(market.position, true);
     return new OperatingFailure("wrong-data", rescueAdvice(message, config, market));
   };
@@ -208,7 +214,8 @@ async function openStore(
       canRefill: async () => (await (await loadLostDatabase()).compactedThrough(directory)) === 0,
     }),
     onFatal: (error) => {
-      // Unless the market is standalone, the supervisor restarts the replica at once, and that start handles the damage.
+      // A standalone market has no supervisor, so tell the operator what to do. Otherwise the supervisor restarts the
+      // replica at once, and that start handles the damage.
       if (config.isStandalone && error instanceof StoreDamage) host.fatal(damageAdvice(error, config));
       else host.fatal(error);
     },
@@ -233,7 +240,8 @@ async function finishRebuild(store: SqliteStore, directory: string): Promise<boo
   try {
     await store.flush();
   } catch {
-    // The store is being closed, or has failed, which `onFatal` reports. The next start continues the rebuild.
+    // The store is being closed, or has failed and reports that through `onFatal`. The next start continues the
+    // rebuild.
     return false;
   }
   endRefilling(directory);
@@ -263,7 +271,10 @@ async function startArchiving(
   });
 }
 
-/** The replica calls `onRepeatedCrash` instead of applying an entry at which earlier runs have crashed. */
+/**
+ * Creates the `Replica`. When it reaches an entry at which earlier runs have crashed, it calls `onRepeatedCrash`
+ * instead of applying that entry.
+ */
 function createReplica(
   context: ReplicaContext,
   bootstrapCommands: BootstrapCommands,
@@ -309,7 +320,7 @@ function createReplica(
   return replica;
 }
 
-/** Fills the store with a peer's state that includes the entry `atLeast`. */
+/** Copies a peer's state into the store. The copied state includes at least the entry with index `atLeast`. */
 async function copyStateFromPeer(
   context: ReplicaContext,
   atLeast: LogIndex,
@@ -323,7 +334,7 @@ async function copyStateFromPeer(
   }
   try {
     const copied = await copyState({
-      // A host may restart with another address during the copy.
+      // Look up the peers for each attempt, because a host may restart with another address during the copy.
       peers: () => peersOf(context),
       hello: context.copierHello,
       store,
@@ -335,7 +346,8 @@ async function copyStateFromPeer(
     await openedLog.confirmCopied?.(copied);
     return copied;
   } catch (error) {
-    // No peer's state is compatible with this store, so the store is wrong. The next start quarantines it.
+    // No peer's state is compatible with this replica's store, so this store must be the faulty one. Mark it, so that
+    // the next start quarantines it.
     if (error instanceof OperatingFailure && error.code === "wrong-data") {
       markDamaged(directory, new StoreDamage(error.message, error));
       throw new OperatingFailure("storage", error.message, { cause: error });
@@ -367,8 +379,9 @@ function openListeners(
 }
 
 /**
- * Stops the replica cleanly, and reports the crash that the next entry would repeat. A crash loses whatever the store and
- * the archive have not written yet. The market in memory is still intact, so `stop` can complete those writes.
+ * Stops the replica cleanly before an entry that has crashed earlier runs, and reports that crash. Crashing again would
+ * lose whatever the store and the archive have not written yet. The market in memory is still intact, so `stop` can
+ * complete those writes.
  */
 async function failBeforeCrash(
   { config, host, market }: ReplicaContext,
@@ -393,8 +406,8 @@ function supervisorHandlers(
   });
   return {
     status() {
-      // The caller may wait for the file to reach this position, but the store defers empty ticks.
-      // The store reports a failed flush itself.
+      // Flush now: the caller may wait for the database file to reach the reported position, and the store would
+      // otherwise defer writing ticks that change nothing. The store reports a failed flush itself.
       if (store.behind === 0) store.flush().catch(() => {});
       return status();
     },
@@ -405,14 +418,16 @@ function supervisorHandlers(
   };
 }
 
-/** The commands that create the market, which this replica appends if it becomes the first leader. */
+/**
+ * Returns the source of the commands that create the market. This replica appends them if it becomes the first leader.
+ */
 async function bootstrapCommandsOf({
   founding,
   market,
   foundingItems,
 }: OrderConfig): Promise<BootstrapCommands> {
   if (founding !== undefined) return (await import("./bootstrap-file.ts")).readBootstrapFile(founding);
-  // The supervisor has validated the definition.
+  // The cast is safe, because the supervisor has validated the market definition.
   const definition = market as MarketDefinition;
   return (existingItems) =>
     Promise.resolve(bootstrapCommand(latestRules, definition, existingItems, foundingItems));
@@ -423,10 +438,10 @@ function formatDigest(digest: Digest): StateDigest {
 }
 
 /**
- * Stops this replica when its state differs from that of the majority. All replicas apply the same commands, so its
- * database was altered or its machine is faulty, and any of its answers may be wrong. Its next start quarantines the
- * database for inspection, and rebuilds it from the log and the other replicas. The checks continue until the returned
- * function is called.
+ * Periodically compares this replica's state hash with those of the others, and stops the replica if it differs from
+ * the majority. All replicas apply the same commands, so a difference means that its database was altered or its
+ * machine is faulty, and any of its answers may be wrong. Its next start quarantines the database for inspection, and
+ * rebuilds it from the log and the other replicas. Returns a function that stops the checks.
  */
 function watchDivergence(
   name: string,
@@ -438,7 +453,7 @@ function watchDivergence(
   const check = async (): Promise<void> => {
     const published = lastPublished();
     if (published === confirmed) return;
-    // If the supervisor does not respond, this process is about to end.
+    // Ignore a failure: if the supervisor does not respond, this process is about to end anyway.
     const cluster = await host.cluster().catch(() => undefined);
     if (cluster !== undefined && isPublishedByAll(published, cluster)) confirmed = published;
     const position = cluster === undefined ? undefined : divergedAt(name, cluster);

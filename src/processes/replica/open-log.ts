@@ -1,6 +1,6 @@
 /**
- * Opens the log that the market was created with: the embedded one in the replica's directory, or one on an external
- * engine.
+ * Opens the kind of replicated log that the market was created with: the embedded Raft log in the replica's directory,
+ * or a log in an external engine (etcd or PostgreSQL).
  */
 import { DecodeError } from "../../lib/bytes.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
@@ -18,16 +18,19 @@ import { logDirectory } from "./format-replica.ts";
 
 export interface OpenedLog {
   readonly log: OperatedLog;
-  /** Takes over a connection from another replica's log. */
+  /** Takes over an incoming Raft connection from another replica. */
   readonly acceptPeer: Accept;
   setReplicas(orders: readonly ServiceAddress[]): void;
   /** Begins a membership change. Returns the reason if it cannot begin, and otherwise `undefined`. */
   changeMembers(change: MemberChange): ChangeRefusal | undefined;
-  /** Postpones leadership transfers for `forMs`. See `RunningProcess`. */
+  /** Postpones leadership transfers for `forMs`, so that this replica keeps leading. See `RunningProcess.leadOn`. */
   leadOn(forMs: number): boolean;
-  /** Await this before a copied state is used; see `EngineLog.confirm`. */
+  /**
+   * Checks that the external engine still has the last entry of a state copied from a peer. Await this before using
+   * that state; see `EngineLog.confirm`.
+   */
   confirmCopied?(last: Pick<LoadedState, "index" | "term">): Promise<void>;
-  /** Whether the store's disk has space. */
+  /** Tells the log whether the store's disk has free space. */
   setStoreHasRoom(room: boolean): void;
 }
 
@@ -36,7 +39,7 @@ export interface OpenLogOptions {
   readonly stored: Pick<LoadedState, "index" | "term" | "copying">;
   readonly random: Random;
   readonly host: Pick<ProcessHost, "emit" | "fatal" | "fitness">;
-  /** See `EngineLogOptions`. */
+  /** Called if the external engine has lost entries, or now holds a different log. See `EngineLogOptions`. */
   readonly onWentBack: () => void;
   /** Called when the log's disk becomes full or has space again. */
   readonly onRoom: (room: boolean) => void;
@@ -97,7 +100,8 @@ async function openOnEngine(
     engine: openEngine(url),
     cluster: config.cluster,
     id: replicaId(config.id),
-    // A random incarnation differs from those of earlier starts, even if the clock was set back.
+    // Use a random number to identify this run of the process. Unlike a timestamp, it differs from earlier runs even if
+    // the clock was set back.
     incarnation: Math.floor(random() * 2 ** 48),
     members: idsOf(config.orders),
     applied: { index: stored.index, term: stored.term },
@@ -115,7 +119,7 @@ async function openOnEngine(
       );
     },
     setReplicas: (replicas) => log.setMembers(idsOf(replicas)),
-    // The engine keeps the log, so a replica is a member as soon as the others know its address.
+    // An external engine needs no membership change: a replica is a member as soon as the others know its address.
     changeMembers: () => (log.leadership.leading ? undefined : "not-leading"),
     leadOn: () => log.leadership.leading,
     confirmCopied: (last) => log.confirm(last),

@@ -1,11 +1,17 @@
-/** Turns a query for orders into the store's filter. The store knows items only by their ids. */
+/**
+ * Converts a query for orders into a filter for the store, resolving item names to ids, because the store knows items
+ * only by id.
+ */
 import { orderNumber } from "../../lib/units.ts";
 import { lookUpByCleanName, lookUpItem, variantsOf } from "../../market/items/item-table.ts";
 import type { Market } from "../../market/state/market.ts";
 import type { Query } from "../../protocol/reads/read-request.ts";
 import type { OrderFilter } from "../../storage/store/port.ts";
 
-/** Returns `undefined` if no order can match because the item does not exist. */
+/**
+ * Builds the store's filter for a query. Returns `undefined` if the query names an item that does not exist, so that no
+ * order can match.
+ */
 export function orderFilter(
   market: Market,
   { item, uses, customer, reference, after, before, time, search, limit }: Extract<Query, { kind: "orders" }>,
@@ -31,7 +37,7 @@ export function orderFilter(
   };
 }
 
-/** The items whose current name, sku or product is this text. */
+/** Returns the ids of the items whose current name, SKU or product name equals this text. */
 function itemsMatching(market: Market, text: string): ReadonlySet<number> {
   const items = [
     lookUpByCleanName(market, { kind: "name", name: text }),

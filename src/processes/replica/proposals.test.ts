@@ -12,7 +12,9 @@ const command: Command = { kind: "open-session" };
 const bytes = encodeCommand(command);
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** Proposals over a fake log, which is a list, and a link that records its answers. */
+/**
+ * Creates `Proposals` with a fake log that records appended entries, and a fake front-end link that records failures.
+ */
 function createProposals(options: { refuses?: OperatingFailure; parts?: number } = {}) {
   const appended: { payload: Uint8Array; token: number }[] = [];
   const failed: string[] = [];
@@ -35,7 +37,7 @@ function createProposals(options: { refuses?: OperatingFailure; parts?: number }
   return { proposals, appended, failed, state, add };
 }
 
-test("commands that arrive in the same turn form one entry", async () => {
+test("commands that arrive in the same event-loop turn are proposed as one log entry", async () => {
   const { appended, add } = createProposals();
   add(1, 2, 3);
   await nextTurn();
@@ -56,7 +58,7 @@ test("while two entries are in flight, commands collect for the next one, which 
   assert.equal(decodeBatch((appended[2] as { payload: Uint8Array }).payload).commands.length, 2);
 });
 
-test("a leader's command for a tick overtakes queued commands, and replaces the one from an earlier tick", async () => {
+test("a command that the leader proposes with a tick overtakes clients' commands, and replaces a queued one of the same kind", async () => {
   const { proposals, appended, add } = createProposals();
   const tick: Command = { kind: "tick" };
   const offers = (id: number): Command => ({ kind: "make-offers", items: [itemId(id)] });
@@ -69,7 +71,7 @@ test("a leader's command for a tick overtakes queued commands, and replaces the 
   );
 });
 
-test("the submitters of a committed entry can be taken only once", async () => {
+test("take() returns a committed entry with its submitters only once", async () => {
   const { proposals, appended, add } = createProposals();
   add(7, 8);
   await nextTurn();
@@ -81,7 +83,7 @@ test("the submitters of a committed entry can be taken only once", async () => {
   assert.equal(proposals.take(token), undefined);
 });
 
-test("when leadership ends, appended commands fail as unknown and waiting ones as not carried out", async () => {
+test("when leadership ends, appended commands fail with outcome-unknown, and queued ones with not-leader", async () => {
   const { proposals, failed, add } = createProposals();
   add(1);
   await nextTurn();
@@ -99,7 +101,7 @@ test("if the log refuses an entry, its submitters get the log's failure code", a
   assert.deepEqual(failed, ["1 unavailable", "2 unavailable"]);
 });
 
-test("without a term to append in, every submitter is told that this replica does not lead", async () => {
+test("commands fail with not-leader if the replica has no term in which it may append", async () => {
   const { appended, failed, state, add } = createProposals();
   state.fence = undefined;
   add(1, 2);
@@ -108,13 +110,13 @@ test("without a term to append in, every submitter is told that this replica doe
   assert.deepEqual(failed, ["1 not-leader", "2 not-leader"]);
 });
 
-test("beyond the limit of waiting commands, further ones are refused and certainly not carried out", () => {
+test("a command fails with unavailable if 100,000 commands are already queued", () => {
   const { failed, add } = createProposals();
   for (let correlationId = 1; correlationId <= 100_001; correlationId++) add(correlationId);
   assert.deepEqual(failed, ["100001 unavailable"]);
 });
 
-test("large orders are split over several entries, each applied without a pause, and keep their sequence", async () => {
+test("many large orders are split, in sequence, over several entries that each stay within the work limit", async () => {
   const { proposals, appended } = createProposals();
   const lines = Array.from(
     { length: 100 },
@@ -137,7 +139,7 @@ test("large orders are split over several entries, each applied without a pause,
   assert.deepEqual(commands, orders);
 });
 
-test("the size of the orders that commands refer to counts towards the work limits of entries and of the queue", async () => {
+test("a command that refers to a large order counts that order's size towards the work limits of an entry and of the queue", async () => {
   const { appended, failed, add } = createProposals({ parts: 1_000 });
   for (let correlationId = 0; correlationId < 2_000; correlationId++) add(correlationId);
   await nextTurn();

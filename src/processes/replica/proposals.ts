@@ -15,18 +15,27 @@ import type { FrontendLink } from "./frontend-link.ts";
 
 const limits = {
   /**
-   * The maximum number of entries that are appended and not yet returned as committed. A higher limit makes entries
-   * smaller and each order costlier. With 1 the disk idles while the next entry is formed. Under 64 connections, limits
-   * of 1, 2 and 3 perform the same.
+   * The maximum number of entries that are appended but not yet committed. A higher limit makes entries smaller, and so
+   * each order more expensive. With a limit of 1, the disk idles while the next entry is formed. In a benchmark with 64
+   * connections, limits of 1, 2 and 3 performed the same.
    */
   entriesInFlight: 2,
-  /** The limit on the work of one entry. Replicas apply an entry without a pause, so a large batch is split over several. */
+  /**
+   * The maximum work (estimated cost to apply) of one entry. Replicas apply an entry without yielding to the event
+   * loop, so a large batch is split over several entries.
+   */
   workPerEntry: workPerTurn,
   bytesPerEntry: 1024 * 1024,
-  /** The limit on commands that wait for an entry. A command that a limit refuses is certain not to be carried out. */
+  /**
+   * Limits on the number and size of the commands that are queued for an entry. A command refused by these limits has
+   * certainly had no effect.
+   */
   waitingCommands: 100_000,
   waitingBytes: 64 * 1024 * 1024,
-  /** The limit on the work of clients' waiting commands: a few seconds. Further commands would miss their deadlines. */
+  /**
+   * The maximum work (estimated cost to apply) of clients' queued commands, which amounts to a few seconds. Further
+   * commands would miss their deadlines.
+   */
   waitingWork: 3_000_000,
 } as const;
 
@@ -40,8 +49,8 @@ interface Proposal {
   readonly bytes: Uint8Array;
   readonly command: Command;
   /**
-   * The command's share of the waiting work. Its work is estimated again when an entry is filled, because items may change
-   * meanwhile.
+   * What this command added to `#waitingWork` when it was queued. Its work is estimated again when an entry is formed,
+   * because items may change meanwhile.
    */
   readonly work: number;
   readonly submitter: Submitter | undefined;
@@ -60,23 +69,29 @@ export interface ProposalsHost {
   readonly market?: Market;
   /** The term in which this replica may append; `undefined` if it may not. */
   fence(): Term | undefined;
-  /** `payload` is the encoded `commands`. Throws as the log's `append` does. */
+  /**
+   * Appends an entry to the log. `payload` is the encoding of `commands`. Throws `OperatingFailure` if the log cannot
+   * accept the entry.
+   */
   append(payload: Uint8Array, commands: readonly Command[], fence: Term, token: number): void;
-  /** Unix milliseconds, recorded in the entry as `at`. */
+  /** Returns the current Unix time in milliseconds, which is recorded in each entry as `at`. */
   wallClock(): number;
-  /** The number of parts of the order that the command cancels or returns, if it is known. */
+  /**
+   * Returns the size of the order that the command cancels or returns, if known. The size counts one part per item or
+   * bundle component and location.
+   */
   partsOfOrder?(command: Command): number | undefined;
-  /** A lower limit than `limits.workPerEntry`, for tests. */
+  /** Overrides `limits.workPerEntry` with a lower limit, for tests. */
   readonly entryWork?: number | undefined;
 }
 
 export class Proposals {
-  /** How long each entry took from being appended to being returned as committed. */
+  /** A histogram of commit latency: the time from appending an entry until the log delivers it as committed. */
   readonly durations = new DurationHistogram();
   readonly #host: ProposalsHost;
   #waiting: Proposal[] = [];
   #waitingBytes = 0;
-  /** The total work of the waiting commands that have submitters. */
+  /** The total work (estimated cost to apply) of the queued commands that came from front-ends. */
   #waitingWork = 0;
   readonly #inFlight = new Map<number, ProposedEntry>();
   #lastToken = 0;
@@ -86,7 +101,7 @@ export class Proposals {
     this.#host = host;
   }
 
-  /** Number of commands that wait for an entry. */
+  /** The number of queued commands that are not in an entry yet. */
   get waiting(): number {
     return this.#waiting.length;
   }
@@ -104,7 +119,8 @@ export class Proposals {
     }
     const proposal = { command, bytes, submitter, work: submitter === undefined ? 0 : this.#workOf(command) };
     this.#waitingWork += proposal.work;
-    // Ticks go to the front of the queue, because a delayed tick would cost a queued hold a second of its lifetime.
+    // Ticks go to the front of the queue. A hold that was applied just before a delayed tick would lose a second of its
+    // lifetime.
     if (command.kind === "tick") this.#waiting.unshift(proposal);
     else if (submitter === undefined && schema.kindOf(command).propose) this.#addBehindTick(proposal);
     else this.#waiting.push(proposal);
@@ -113,8 +129,8 @@ export class Proposals {
   }
 
   /**
-   * Queues a leader's command that was decided on the current state. It overtakes clients' commands, and replaces the one
-   * from an earlier tick.
+   * Queues a command that the leader proposes with a tick, based on the current state. The command overtakes clients'
+   * commands, and replaces a queued command of the same kind from an earlier tick.
    */
   #addBehindTick(proposal: Proposal): void {
     const older = this.#waiting.findIndex(({ command }) => command.kind === proposal.command.kind);
@@ -122,7 +138,10 @@ export class Proposals {
     this.#waiting.splice(1, 0, proposal);
   }
 
-  /** Removes and returns the committed entry with this token; `undefined` if it was abandoned before. */
+  /**
+   * Removes and returns the proposed entry with this token, once it is committed. Returns `undefined` if `abandon` has
+   * already dropped it.
+   */
   take(token: number): ProposedEntry | undefined {
     const proposed = this.#inFlight.get(token);
     this.#inFlight.delete(token);
@@ -132,8 +151,8 @@ export class Proposals {
   }
 
   /**
-   * Leadership has ended: the outcome of appended commands is unknown, and waiting commands were certainly not
-   * carried out.
+   * Fails all pending commands when leadership ends: appended ones with `outcome-unknown`, and queued ones, which
+   * certainly had no effect, with `not-leader`.
    */
   abandon(): void {
     for (const { submitters } of this.#inFlight.values()) {
@@ -143,7 +162,7 @@ export class Proposals {
     this.#refuseWaiting("not-leader");
   }
 
-  /** Schedules a proposal after the current turn, so that all commands of one frame go into one entry. */
+  /** Defers proposing to a microtask, so that all commands of one frame go into one entry. */
   #schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;

@@ -1,4 +1,7 @@
-/** Pages stay within the size limit however large the rows are, and show nothing beyond the replica's state. */
+/**
+ * Tests a replica's answers to reads: pages stay within the size limit however large the rows are, and show nothing
+ * newer than the replica's applied state.
+ */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -93,7 +96,7 @@ function rowsOf<Row>({ rows }: Page, read: (reader: ByteReader) => Row): Row[] {
   return found;
 }
 
-test("a page of large orders ends at the size limit and says that there are more, which the next page returns", async () => {
+test("a page of large orders is cut at the byte limit, and the following pages return the remaining orders", async () => {
   const host = largeMarket();
   const numbers: number[] = [];
   let pages = 0;
@@ -114,7 +117,7 @@ test("a page of large orders ends at the size limit and says that there are more
   assert.ok(pages > 2, `${pages} pages`);
 });
 
-test("a page of large items ends at the size limit, and a small one is complete", async () => {
+test("a page of items is cut at the byte limit and marked as incomplete, while a smaller page is complete", async () => {
   const host = largeMarket();
   const large = await ask(host, { kind: "items", after: 0, limit: items });
   const found = rowsOf(large, itemsTable.row.read);
@@ -125,7 +128,7 @@ test("a page of large items ends at the size limit, and a small one is complete"
   assert.deepEqual([small.more, rowsOf(small, itemsTable.row.read).length], [false, 1_000]);
 });
 
-test("orders in the store beyond the current state, as during a copy, are not shown", async () => {
+test("a replica hides orders that are in its store but not yet in its applied state, as happens during a state copy", async () => {
   const host = largeMarket();
   const known = 5;
   const behind = { ...host, market: { ...host.market, nextOrder: orderNumber(known) } };
@@ -167,7 +170,7 @@ test("a hold past its deadline is shown as expired, even before a command has en
   assert.deepEqual(rowsOf(await ask(host, { kind: "hold", hold: [9, 9, 9, 9] }), holdRow.read), []);
 });
 
-test("without a market every request is refused, so that the front-end asks another replica", async () => {
+test("a replica that has no market yet refuses every read as unavailable", async () => {
   const applied = new AppliedProgress(logIndex(0), position(0));
   const market = emptyMarket();
   const host = { market, store: openMemoryStore(), applied, readPoint: () => Promise.resolve(), lists };
@@ -188,7 +191,7 @@ test("without a market every request is refused, so that the front-end asks anot
   }
 });
 
-test("an empty page of an unfinished search says how far it searched, or is refused to old front-ends", async () => {
+test("an order search that times out without a match returns where to continue, or unavailable to an older front-end", async () => {
   const host = largeMarket();
   const page: OrdersPage = { numbers: [], rows: new Uint8Array(), next: orderNumber(17) };
   const deadlines: number[] = [];

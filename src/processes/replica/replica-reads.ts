@@ -1,10 +1,11 @@
 /**
- * Answers front-ends' read requests from this replica's state: orders, changes and reports from the store, all else from memory. Each answer
- * comes from a state that is fresh enough for the request, and never includes uncommitted changes.
+ * Answers front-ends' read requests from this replica's state: orders, changes and reports from the store, and
+ * everything else from memory. Each answer comes from a state that is fresh enough for the request, and never includes
+ * uncommitted changes.
  *
- * The store can hold more than the current state: rows of a copy that is not yet verified and installed, or of an
- * entry that is applied while the store searches. So orders from the market's `nextOrder` on are left out, and a
- * cancellation later than the answer's position is ignored.
+ * The store can be ahead of the market in memory: it may hold rows of a state copy that is not yet verified and
+ * installed, or of an entry that is applied while the store searches. So orders numbered `market.nextOrder` or higher
+ * are left out, and a cancellation after the answer's position is ignored.
  */
 
 import { schema } from "../../app/schema.ts";
@@ -47,10 +48,10 @@ function asOf(position: Position, state: OrderState): OrderState {
   return { order: state.order, ...changesAsOf(state, position) };
 }
 
-/** Runs a query of a front-end, see `RunQuery`. */
+/** Runs a front-end's query against this replica's state. See the type `RunQuery` for the possible results. */
 export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page | Promise<Page> | ListTask {
   const { position } = market;
-  // Until all initial items are there, "not found" could be wrong.
+  // Refuse reads until the market has all its initial items, because "not found" could be wrong before then.
   if (!isBootstrapped(market))
     return Promise.reject(new OperatingFailure("unavailable", "The market is still being bootstrapped."));
   if (isItemQuery(query)) return queryItems(() => market, itemRow, query);
@@ -116,8 +117,8 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
 }
 
 /**
- * Without `supportsNext` the requester can only continue after the last order of a page, so the page must not be
- * empty.
+ * Encodes a page of orders. An older front-end (`supportsNext` is false) can only continue after the last order of a
+ * page, so an incomplete page without orders fails as `unavailable`.
  */
 function encodeOrders({ numbers, rows, next }: OrdersPage, supportsNext: boolean): Page {
   if (next !== undefined && !supportsNext && numbers.length === 0) {

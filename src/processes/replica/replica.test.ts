@@ -38,8 +38,8 @@ interface StartOptions {
 const session: Command = { kind: "open-session" };
 
 /**
- * Replicas that share one memory log. None is started yet. `performance.now` stands still until the test calls `pass`, so
- * that no lease expires because the machine is busy.
+ * Creates a group of replicas that share one in-memory log; the test starts each with `start`. `performance.now` is
+ * frozen until the test calls `pass`, so that no lease expires because the machine is busy.
  */
 function groupOf(t: TestContext, definition: MarketDefinition = goods) {
   let clockMs = performance.now();
@@ -75,7 +75,7 @@ function groupOf(t: TestContext, definition: MarketDefinition = goods) {
 
 type Member = ReturnType<ReturnType<typeof groupOf>["start"]>;
 
-/** A front-end's connection to a replica. */
+/** Connects a fake front-end to the replica, and returns helpers that submit commands and wait for frames. */
 function frontendOf({ replica, failed }: Member) {
   const connection = new FakeConnection();
   const link = new FrontendLink("frontend-1", connection.asConnection());
@@ -98,7 +98,7 @@ function frontendOf({ replica, failed }: Member) {
       assert.ok(result);
       return result.kind === "reply" ? decodeReply(result.reply) : result.code;
     },
-    /** Requests a lease until one is granted. */
+    /** Requests a lease, and resolves with the grant. */
     lease: async () => {
       replica.leases.request(link, { request: 1, session: 0 });
       return orFailure(connection.first(serviceFrames.leaseGrant));
@@ -122,7 +122,7 @@ test("a leader bootstraps the market and then accepts commands", async (t) => {
   assert.deepEqual(reply, { kind: "session-opened", position: 2, session: 2 });
 });
 
-test("a market stays idle while a claim on a webhook is only renewed, and announces its next change", async (t) => {
+test("renewing a front-end's assignment to a webhook leaves a market idle, while an order or a delivery result ends the idle state", async (t) => {
   // Remove the restock rule, because a restock would keep the market from being idle.
   const { restock: _restock, ...definition } = goods;
   const { logs, start } = groupOf(t, definition);
@@ -159,7 +159,7 @@ test("a market stays idle while a claim on a webhook is only renewed, and announ
   }
 });
 
-test("lease holders drop an entry's items before its command is answered, and then receive the changed rows", async (t) => {
+test("a leader applies an order only after lease holders acknowledge its invalidation, and then pushes the changed rows", async (t) => {
   const { logs, start } = groupOf(t);
   const member = start(replicaId(1));
   logs.elect(member.id);
@@ -186,7 +186,7 @@ test("a new leader accepts commands only after applying its predecessor's entrie
   const former = frontendOf(one);
   await former.leading();
   await former.lease();
-  // The holder does not acknowledge, so the commit of this entry is delayed.
+  // The lease holder never acknowledges the invalidation, so this entry stays uncommitted.
   const unknown = former.submit(lamp(1));
   await former.invalidated(2);
   logs.elect(two.id);
@@ -205,7 +205,10 @@ test("a new leader accepts commands only after applying its predecessor's entrie
   assert.equal(reply.order.number, 1);
 });
 
-/** The orders of a batch under one client key, each so long that fifty fill an entry. */
+/**
+ * Builds the orders of one batch with one idempotency key. Each order has 100 lines, so that about fifty fill a log
+ * entry.
+ */
 function longBatch(count: number, quantity = 1): readonly Command[] {
   const line = { item: { kind: "id", id: itemId(1) }, quantity } as const;
   const order = { side: "buy", shape: "lines", lines: new Array(100).fill(line) } as const;
@@ -218,7 +221,7 @@ function longBatch(count: number, quantity = 1): readonly Command[] {
   });
 }
 
-test("if a leader fails between two entries of a batch, the next leader completes it, and each order exists once", async (t) => {
+test("if a leader fails partway through a batch, a retry at the next leader completes it, and each order exists once", async (t) => {
   const lamps = { ...goods, maxQuantity: 1_000_000, maxPerOrder: 1_000 };
   const items = [{ name: "Lamp", priceMinor: 500, quantity: 100_000 }];
   const { logs, start, pass } = groupOf(t, { ...lamps, items });
@@ -226,8 +229,8 @@ test("if a leader fails between two entries of a batch, the next leader complete
   logs.elect(one.id);
   const former = frontendOf(one);
   await former.leading();
-  // The holder does not acknowledge, so commits are delayed: two entries are in flight, and the rest of the batch
-  // waits.
+  // Take a lease and never acknowledge its invalidations, so that nothing commits: two entries stay in flight, and the
+  // rest of the batch stays queued.
   await former.lease();
   const batch = longBatch(150);
   const cut = Promise.all(batch.map(former.submit));
@@ -255,7 +258,7 @@ test("if a leader fails between two entries of a batch, the next leader complete
   assert.equal(two.replica.market.items[0]?.quantity, 100_000 - 100 * batch.length);
 });
 
-test("a replica that catches up on the bootstrap of a large market lets its event loop run in between", async (t) => {
+test("a replica yields to the event loop while it applies the initial items of a large market", async (t) => {
   const count = 30_000;
   const items = Array.from({ length: count }, (_, i) => ({ name: `item ${i}.`, priceMinor: 1, quantity: 1 }));
   const large = { ...goods, items };
@@ -277,7 +280,7 @@ test("a replica that catches up on the bootstrap of a large market lets its even
   assert.ok(turns > count / itemsPerBootstrapCommand, `${turns} turns`);
 });
 
-test("after a failed leadership transfer the leader continues in the same term, with its earlier entries", async (t) => {
+test("after a failed leadership transfer, the leader resumes in the same term and still commits its earlier entries", async (t) => {
   const { logs, start } = groupOf(t);
   const member = start(replicaId(1));
   logs.elect(member.id);
@@ -300,7 +303,7 @@ test("after a failed leadership transfer the leader continues in the same term, 
   assert.ok(typeof reply !== "string" && reply.kind === "placed" && reply.order.number === 1);
 });
 
-/** The state of a market with this many open sessions, as another replica of the same log has it. */
+/** Opens this many sessions at the member, and returns its state as another replica would copy it. */
 async function stateOf(member: Member, sessions: number): Promise<CopiedState> {
   const frontend = frontendOf(member);
   await frontend.leading();
@@ -312,14 +315,14 @@ async function stateOf(member: Member, sessions: number): Promise<CopiedState> {
   };
 }
 
-/** Installs a whole copy into the store, as `copyState` promises. */
+/** Installs a copied state into the store, as a real `copyState` must do before it resolves. */
 async function install({ store }: Pick<Member, "store">, copied: CopiedState): Promise<CopiedState> {
   const copy = await store.beginCopy();
   await copy.install(copied.index, copied.term, copied.state);
   return copied;
 }
 
-test("a replica that is behind installs a copied state, wakes those who wait for it, and continues from there", async (t) => {
+test("a replica that is behind the compacted log installs a copied state, answers waiting reads, and continues with later entries", async (t) => {
   const { logs, start } = groupOf(t);
   const leader = start(replicaId(1));
   logs.elect(leader.id);
@@ -357,7 +360,7 @@ test("a replica that is behind installs a copied state, wakes those who wait for
   assert.deepEqual(late.replica.hashes(), leader.replica.hashes());
 });
 
-test("a copy that was interrupted by a restart is completed before any entry is applied", async (t) => {
+test("a state copy that was interrupted by a restart is completed before any entry is applied", async (t) => {
   const { logs, start } = groupOf(t);
   const leader = start(replicaId(1));
   logs.elect(leader.id);
@@ -375,7 +378,7 @@ test("a copy that was interrupted by a restart is completed before any entry is 
   assert.equal((await late.store.load()).index, copied.index);
 });
 
-test("a replica that finds a newer version's command in the log stops, and says what to do", async (t) => {
+test("a replica stops with an error if the log contains a command from a newer version of Bazaar", async (t) => {
   const { logs, start } = groupOf(t);
   const newer = logs.join(replicaId(2));
   logs.elect(newer.id);
@@ -388,7 +391,7 @@ test("a replica that finds a newer version's command in the log stops, and says 
   );
 });
 
-test("closing a replica aborts a running copy", async (t) => {
+test("closing a replica aborts a running state copy", async (t) => {
   const { start } = groupOf(t);
   const copyState = (_: LogIndex, signal: AbortSignal): Promise<CopiedState> =>
     new Promise((_resolve, reject) => {
@@ -399,7 +402,7 @@ test("closing a replica aborts a running copy", async (t) => {
   assert.equal(await Promise.race([member.failed, Promise.resolve("closed")]), "closed");
 });
 
-test("the log is compacted up to what the store holds durably", async (t) => {
+test("a replica compacts its log each time 64 more entries are durable in its store", async (t) => {
   const { logs, start } = groupOf(t);
   const member = start(replicaId(1));
   logs.elect(member.id);
@@ -411,11 +414,12 @@ test("the log is compacted up to what the store holds durably", async (t) => {
   assert.ok((compacted[0] ?? 0) >= 64 && (compacted[1] ?? 0) >= (compacted[0] ?? 0) + 64);
 });
 
-test("a new leader waits a second after its predecessor's entries before it appends its first tick", async (t) => {
+test("a new leader waits one second before it appends its first tick", async (t) => {
   const { logs, start, clock } = groupOf(t);
   clock.restore();
   const member = start(replicaId(1));
-  // The replica's timer has run for a while when it is elected.
+  // Let the replica's tick timer run for a while before the election, so that it next fires less than a second after
+  // it.
   await setTimeout(600);
   logs.elect(member.id);
   await frontendOf(member).leading();
@@ -425,7 +429,7 @@ test("a new leader waits a second after its predecessor's entries before it appe
   assert.ok(passed > 950, `the first tick came after ${passed} ms`);
 });
 
-test("a leader predicts the position of an order whose session was opened under another leader", async (t) => {
+test("a new leader places an order at the next position, in a session that was opened under the previous leader", async (t) => {
   const { logs, start } = groupOf(t);
   const [one, two] = [start(replicaId(1)), start(replicaId(2))];
   logs.elect(one.id);
@@ -441,8 +445,8 @@ test("a leader predicts the position of an order whose session was opened under 
 });
 
 /**
- * Creates a follower whose pauses between entries never time out. `order` resolves once the follower could have applied
- * the order.
+ * Creates a leader and a follower with mocked timers, so that the follower's pauses between entries never end by
+ * themselves. `order` places an order, and resolves with the number of positions by which the follower lags.
  */
 async function pausingFollower(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
@@ -467,7 +471,7 @@ async function pausingFollower(t: TestContext) {
   return { leader, follower, order, settle };
 }
 
-test("a follower applies entries in bulk, and at once if a read waits for them", async (t) => {
+test("a follower delays entries to apply them in bulk, but applies them at once if a read waits for them", async (t) => {
   const { leader, follower, order, settle } = await pausingFollower(t);
   const behind = await order();
   assert.ok(behind > 0);
@@ -482,7 +486,7 @@ test("a follower applies entries in bulk, and at once if a read waits for them",
   assert.equal(await settle(), 0);
 });
 
-test("a follower does not delay applying entries while a catalog is waiting, or cannot report whether it is", async (t) => {
+test("a follower applies entries without delay while a catalog's reader waits for them, or if the catalog is too old to report that", async (t) => {
   const { leader, follower, order } = await pausingFollower(t);
   const catalog = new CatalogLink(new FakeConnection());
   follower.replica.feed.follow(catalog);
@@ -493,7 +497,7 @@ test("a follower does not delay applying entries while a catalog is waiting, or 
   assert.deepEqual([await order(), await order(), await order()], [0, 0, 1]);
 });
 
-test("a follower does not pause between the small batches of a backlog", async (t) => {
+test("a follower applies a backlog without pausing, even if the log delivers it one entry at a time", async (t) => {
   const { follower, order, settle } = await pausingFollower(t);
   follower.log.entriesPerBatch = 1;
   await order();

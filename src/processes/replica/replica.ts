@@ -64,30 +64,39 @@ export interface ReplicaOptions {
   readonly store: Store;
   /** The market's state. It is changed in place, even when a copied state replaces it. */
   readonly market: Market;
-  /** The log index that `market` and `store` include. */
+  /** The index of the last log entry that is applied to `market` and `store`. */
   readonly applied: LogIndex;
-  /** Whether an unfinished copy was found at startup. It must be completed before any entry is applied. */
+  /**
+   * Whether an unfinished copy of another replica's state was found at startup. The copy must be completed before any
+   * entry is applied.
+   */
   readonly copying: boolean;
   /**
-   * Copies another replica's state, which must include the entry at `atLeast`. When it resolves, the store holds that
-   * state durably. When it rejects, as it does when `signal` is aborted, nothing is running any more.
+   * Copies another replica's state, which must include the entry with index `atLeast`. When the promise resolves, the
+   * store holds that state durably. When it rejects, for example because `signal` was aborted, all copying has stopped.
    */
   readonly copyState: ApplierHost["copyState"];
-  /** The newest version of the rules that all other replicas and the processes connected to them support. */
+  /**
+   * Returns the newest version of the market's rules that all other replicas, and the processes connected to them,
+   * support.
+   */
   readonly rulesKnownByPeers: () => Promise<number>;
   /** The commands that create the market in an empty log. */
   readonly bootstrapCommands: BootstrapCommands;
-  /** The limit on the work of one entry, for tests. */
+  /** Overrides the limit on the work (estimated cost to apply) of one log entry, for tests. */
   readonly entryWork?: number | undefined;
   readonly wallClock: () => number;
   /** The highest position that the market has ever reached, as recorded outside the replicas and their log. */
   readonly highestPosition?: { get(): number; raise(position: number): void };
-  /** Called if the log ends before `highestPosition`. This replica then takes no more commands, and must exit. */
+  /**
+   * Called if the log ends before `highestPosition`, which means that entries were lost. This replica then accepts no
+   * more commands, and must exit.
+   */
   readonly onLostLog?: (found: LostLog) => void;
   /** Ships the log to the market's archive, if there is one. */
   readonly shipper?: Pick<Shipper, "add" | "compactable"> | undefined;
   readonly stopsBefore?: ApplierHost["stopsBefore"];
-  /** Receives the steps of traced requests. */
+  /** Receives the events of the requests that `bazaar watch --requests` traces. */
   readonly traceHost?: EntryTracerHost["process"];
   readonly onFatal: (error: unknown) => void;
   readonly onApplied: (from: LogIndex, to: LogIndex) => void;
@@ -112,10 +121,13 @@ const stalledAfterTicks = 3;
 /** A market is idle after this many ticks between which nothing has changed. */
 const idleAfterTicks = 3;
 
-/** An idle leader records its position only once in this many ticks, because each record is a write to the disk. */
+/**
+ * An idle leader records its position in `highestPosition` only once in this many ticks, because each record is a disk
+ * write.
+ */
 const idleTicksPerRecord = 10;
 
-/** The token of entries without submitters. */
+/** The token for entries that bypass `Proposals`, such as bootstrap commands. No submitter waits for them. */
 const noToken = 0;
 
 export class Replica {
@@ -138,18 +150,22 @@ export class Replica {
   readonly #ticker: NodeJS.Timeout;
   readonly #applying: Promise<void>;
   /**
-   * Set while this replica leads in the current term, also while it may not append because of a leadership transfer.
+   * Set while this replica is the leader of the current term. It stays set during a leadership transfer, when the
+   * replica may not append.
    */
   #leaderTerm: LeaderTerm | undefined;
-  /** Bootstraps the market in this term. */
+  /** Appends the commands that create the market, if it is not complete yet. Set only while this replica leads. */
   #bootstrapper: Bootstrapper | undefined;
-  /** The term for which this replica is still applying the entries of earlier leaders. */
+  /** The term in which this replica was elected, while it is still applying the entries of earlier leaders. */
   #startingTerm: Term | undefined;
-  /** The last leadership announcement that was sent to front-ends. */
+  /**
+   * The facts about the market, such as its rules version, that were last announced to front-ends. Used to detect
+   * changes.
+   */
   #announced: Announcement;
   /** Ticks that this replica has proposed since it last applied an entry. */
   #unappliedTicks = 0;
-  /** How many entries in a row were ticks that changed no item. */
+  /** The number of ticks applied since the last client request or change to the market. */
   #idleTicks = 0;
   #isLogLost = false;
 
@@ -243,18 +259,24 @@ export class Replica {
     return this.#readHost.lists;
   }
 
-  /** The newest version of the rules that this replica and every process connected to it support. */
+  /** The newest version of the market's rules that this replica and every process connected to it support. */
   get knownRules(): number {
     return Math.min(this.feed.knownRules, ...Array.from(this.#links, (link) => link.knownRules));
   }
 
-  /** Adds a front-end after its hello. It is sent the leadership state now, and at every change. */
+  /**
+   * Registers a front-end that has sent its hello. The front-end gets a leadership notice now, and another at every
+   * change.
+   */
   join(link: FrontendLink): void {
     this.#links.add(link);
     link.send(serviceFrames.leadership, this.#notice());
   }
 
-  /** Whether this front-end may be served. A front-end of an old version would let everybody into a market that requires keys. */
+  /**
+   * Whether this front-end is new enough to be served. An older version would admit every caller to a market that
+   * requires API keys.
+   */
   serves(link: FrontendLink): boolean {
     return link.knownRules >= this.#announced.gate.rules;
   }
@@ -265,8 +287,9 @@ export class Replica {
   }
 
   /**
-   * Submits commands. All of them are decoded before any is accepted, because every replica must be able to apply
-   * what is in the log. Throws `DecodeError` if one is malformed: a correct front-end never sends that.
+   * Queues a front-end's commands for the log. All are decoded before any is accepted, because every replica must be
+   * able to apply whatever is in the log. Throws `DecodeError` if a command is malformed, which a correct front-end
+   * never sends.
    */
   submit(link: FrontendLink, submissions: readonly Submission[]): void {
     const traced = link.traced.splice(0);
@@ -302,13 +325,19 @@ export class Replica {
     this.#log.wake?.();
   }
 
-  /** A reader waits for this position at a follower or a catalog. The leader tells the followers as soon as it is committed. */
+  /**
+   * Called when a reader waits for this position at a follower or a catalog. The leader then tells the followers as
+   * soon as the position is committed, instead of with the next heartbeat.
+   */
   announceCommitOf(awaited: Position): void {
     if (this.#leaderTerm === undefined || awaited > this.#leaderTerm.position) return;
     this.#applied.whenPosition(awaited).then(() => this.#log.announceCommit?.(), ignoreOperatingFailure);
   }
 
-  /** Implements `SkipTicks` for a test market, whose only replica always leads. */
+  /**
+   * Fast-forwards the market's time by `count` ticks, and resolves when they are applied. Only for test markets, whose
+   * single replica always leads.
+   */
   async skipTicks(count: number): Promise<void> {
     for (let i = 0; i < count; i++) this.#propose({ kind: "tick" });
     for (const command of proposedWithTick(this.#market)) this.#propose(command);
@@ -321,7 +350,7 @@ export class Replica {
     } while (schema.commands.some(({ due }) => due?.(this.#market)));
   }
 
-  /** Returns the current state hash and the published ones, for the replica's status. */
+  /** Returns the current state hash, and the recent hashes taken at fixed positions, for the replica's status. */
   hashes(): { readonly stateHash: string; readonly hashes: { position: number; hash: string }[] } {
     return {
       stateHash: formatHash(counters(this.#market).hash),
@@ -390,10 +419,10 @@ export class Replica {
   }
 
   /**
-   * Starts this replica's term as leader once everything that earlier leaders appended is applied here. A leader that
-   * could not append during a failed leadership transfer continues in the same term. That is safe: a term has only
-   * one leader, and its entries stay in the order in which it appended them, so the positions that it has counted
-   * remain right.
+   * Starts this replica's term as leader, once it has applied everything that earlier leaders appended. After a failed
+   * leadership transfer, during which it could not append, a leader continues in the same term. That is safe: a term
+   * has only one leader, and its entries stay in the order in which it appended them, so the positions that it
+   * predicted remain correct.
    */
   #startTerm(term: Term): void {
     if (this.#leaderTerm !== undefined) {
@@ -425,8 +454,9 @@ export class Replica {
   }
 
   /**
-   * Applies everything that is committed, and compares it with the highest position. That is read before the barrier, so a
-   * log that has lost nothing includes it, even if this replica was replaced meanwhile. Rejects as the barrier does.
+   * Detects a log that has lost entries: applies everything that is committed, and checks that the market has reached
+   * `highestPosition`. That value is read before the leadership check (barrier), so an intact log includes it, even if
+   * this replica was deposed meanwhile. Rejects if the barrier fails.
    */
   async #checkLog(): Promise<void> {
     const highest = this.#options.highestPosition?.get() ?? 0;
@@ -440,7 +470,10 @@ export class Replica {
     this.#options.onLostLog?.(new LostLog(found));
   }
 
-  /** Bootstraps the market if the log holds none, or only a part of it. */
+  /**
+   * Creates the bootstrapper for this term. It appends the commands that create the market, if the log lacks some or
+   * all of them.
+   */
   #createBootstrapper(leaderTerm: LeaderTerm): Bootstrapper {
     const { bootstrapCommands, wallClock, onFatal, onEvent } = this.#options;
     return new Bootstrapper({
@@ -456,7 +489,10 @@ export class Replica {
     });
   }
 
-  /** Idling requires a rules version that guarantees that every replica supports quiescing. */
+  /**
+   * Whether the log may go quiet (quiesce) because nothing has changed for several ticks. Requires a rules version that
+   * guarantees that every replica supports quiescing.
+   */
   get #isIdle(): boolean {
     return (
       this.#idleTicks >= idleAfterTicks &&
@@ -475,7 +511,8 @@ export class Replica {
     const { highestPosition } = this.#options;
     if (!this.#isIdle || this.#idleTicks % idleTicksPerRecord === 0)
       highestPosition?.raise(this.#market.position);
-    // Another host may have reported a higher position since the term began. Without a barrier, the next tick tries again.
+    // Check the log again if another host has reported a higher position since the term began. If no majority answers
+    // the check, the next tick tries again.
     if ((highestPosition?.get() ?? 0) > this.#market.position) this.#checkLog().catch(ignoreOperatingFailure);
     // The previous leader may have appended a tick a moment ago. Another tick so soon would make holds expire early.
     if (performance.now() - (this.#leaderTerm?.startedMs ?? 0) < tickMs) return;
@@ -491,12 +528,15 @@ export class Replica {
     for (let left = due?.(this.#market) ?? 0; left > 0; left--) this.#propose({ kind: name } as Command);
   }
 
-  /** Proposes a command of the leader itself. */
+  /** Proposes a command that comes from the leader itself, such as a tick, and not from a front-end. */
   #propose(command: Command): void {
     if (this.#fence() !== undefined) this.#proposals.add(command, encodeCommand(command), undefined);
   }
 
-  /** All appends of this replica go through here, so that it can count the positions of its commands. */
+  /**
+   * Appends an entry, and sends its invalidation to lease holders. Every append must go through here, so that the
+   * leader can predict the positions of its commands.
+   */
   #append(payload: Uint8Array, commands: readonly Command[], fence: Term, token: number): void {
     const leaderTerm = this.#leaderTerm;
     assert(
@@ -530,7 +570,8 @@ export class Replica {
         if (submitter !== undefined && reply !== undefined)
           submitter.link.reply(submitter.correlationId, encodeReply(reply));
       }
-      // Some of the leader's commands do only a limited amount of work, and need a follow-up command.
+      // Some of the leader's own commands do only a limited amount of work at a time. Propose another of the same kind
+      // if work remains.
       const first = proposed.commands[0] && schema.kindOf(proposed.commands[0]);
       if (first?.from === "leader") this.#proposeDue(first);
     }

@@ -13,13 +13,16 @@ export const deploymentOf = ({ directory, archive, isStandalone }: OrderConfig):
   isStandalone,
 });
 
-/** Whether no other replica has the market's data. On an external engine, there may be hosts that this one does not know. */
+/**
+ * Whether this replica holds the only copy of the market's data. Never true with an external engine, where there may be
+ * hosts that this one does not know.
+ */
 export const isOnlyCopy = ({ engine, orders }: Pick<OrderConfig, "engine" | "orders">): boolean =>
   engine === undefined && orders.length === 1;
 
 /**
- * The advice for a standalone market that finds damage while it runs. It must exit at once, so it does not read its log
- * first.
+ * Returns the advice for a standalone market that finds its database damaged while it runs. The process must exit at
+ * once, so the advice is written without checking the log.
  */
 export function damageAdvice({ message }: Error, config: OrderConfig): string {
   return [
@@ -35,7 +38,10 @@ export function rescueAdvice(problem: string, config: OrderConfig, market: Marke
   return `${refusal}\n${restoreSteps(config, market)}`;
 }
 
-/** Tells the operator what to do about an entry that throws. `highestPosition` is the highest that any replica has reached. */
+/**
+ * Tells the operator what to do when applying a log entry keeps crashing the replica. `highestPosition` is the highest
+ * position that any replica has reached.
+ */
 export function crashAdvice(
   error: string,
   config: OrderConfig,
@@ -59,7 +65,7 @@ export function crashAdvice(
   ].join("\n");
 }
 
-/** The steps of a restore, as text. */
+/** Returns the instructions for restoring the market from this replica, an archive or a backup. */
 function restoreSteps(config: OrderConfig, market: Market): string {
   const { name, engine, cluster, archive, isStandalone } = config;
   const [position, orders] = [market.position, orderCount(market)];

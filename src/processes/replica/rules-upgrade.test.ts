@@ -14,7 +14,7 @@ import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import { Replica } from "./replica.ts";
 import { RulesUpgrade } from "./rules-upgrade.ts";
 
-/** A host whose requests to other replicas are answered by the test. */
+/** Creates a `RulesUpgrade` with a fake host. The test answers its requests for the other replicas' rules versions. */
 function createUpgrade(here = latestRules) {
   const questions: PromiseWithResolvers<number>[] = [];
   const proposed: Command[] = [];
@@ -30,7 +30,7 @@ function createUpgrade(here = latestRules) {
     propose: (command: Command) => proposed.push(command),
   };
   const rulesUpgrade = new RulesUpgrade(host);
-  /** Runs one check, and answers the request that it must send to the other replicas. */
+  /** Runs one version check, and answers that the other replicas support rules version `known`. */
   const answered = async (known: number): Promise<void> => {
     const checked = rulesUpgrade.proposeIfSupported();
     const question = questions.at(-1);
@@ -43,7 +43,7 @@ function createUpgrade(here = latestRules) {
 
 const newest: Command = { kind: "adopt-rules", version: latestRules };
 
-test("new rules are proposed only when every participant supports them", async () => {
+test("the leader proposes a new rules version only when all other replicas support it", async () => {
   const { proposed, answered } = createUpgrade();
   await answered(1);
   assert.deepEqual(proposed, []);
@@ -51,7 +51,7 @@ test("new rules are proposed only when every participant supports them", async (
   assert.deepEqual(proposed, [newest]);
 });
 
-test("other replicas are not asked while a process connected to this one does not support the rules", async () => {
+test("the leader does not ask other replicas for their rules version while one of its own front-ends or catalogs is too old", async () => {
   const { host, rulesUpgrade, questions, proposed, answered } = createUpgrade(1);
   await rulesUpgrade.proposeIfSupported();
   assert.equal(questions.length, 0);
@@ -60,7 +60,7 @@ test("other replicas are not asked while a process connected to this one does no
   assert.deepEqual(proposed, [newest]);
 });
 
-test("a process that connects during the version check is taken into account", async () => {
+test("no new rules version is proposed if an older process connects during the version check", async () => {
   const { host, rulesUpgrade, questions, proposed } = createUpgrade();
   const checked = rulesUpgrade.proposeIfSupported();
   host.here = 1;
@@ -82,7 +82,7 @@ test("only one version check runs at a time, and none once the market has the ne
   assert.equal(proposed.length, 1);
 });
 
-test("a replica reports the rules version for itself and its connected processes, and an older replica counts as version 1", async (t) => {
+test("asking replicas for their rules version yields the lowest, and an old or unreachable replica counts as version 1", async (t) => {
   const [two, three] = await Promise.all(
     [2, 3].map((id) => openSource(t, id, storeOf(1), { knownRules: () => id })),
   );
@@ -93,7 +93,8 @@ test("a replica reports the rules version for itself and its connected processes
     let frames = 0;
     return {
       frame: () => {
-        // A hello, followed by a request that the older version does not know.
+        // Act like an older replica: accept the hello, and disconnect at the next frame, a request that it does not
+        // know.
         if (++frames === 2) connection.close();
       },
       closed: () => {},
@@ -106,7 +107,7 @@ test("a replica reports the rules version for itself and its connected processes
   assert.equal(await rulesKnownBy([two.address, three.address], copierHello), 1, "nobody answers there");
 });
 
-/** Replicas of a market with the first version of the rules. */
+/** Creates a log with a market at rules version 1, and a function that starts replicas on it. */
 function earlierMarket(t: TestContext) {
   const logs = new MemoryLogGroup();
   const bootstrapper = logs.join(replicaId(9));
@@ -139,7 +140,7 @@ function earlierMarket(t: TestContext) {
   return { logs, start };
 }
 
-test("a leader that is deposed during the version check proposes nothing, and the next leader completes the upgrade", async (t) => {
+test("a leader that is deposed while checking rules versions proposes nothing, and the next leader completes the upgrade", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
   const { logs, start } = earlierMarket(t);
   const [one, two] = [start(replicaId(1)), start(replicaId(2))];

@@ -3,8 +3,8 @@
  * learners), and all front-ends and catalogs connected to them. So an operator can replace the processes of a running
  * system one by one with a newer version, and the new rules take effect after the last one.
  *
- * A process that does not answer counts as supporting only version 1. The answers hold only for the moment: a process
- * of an older version that joins later finds a command that it does not know, and stops without harm.
+ * A process that does not answer counts as supporting only version 1. The check cannot account for processes that join
+ * later. An older process that does so finds a command that it does not know, and stops without harm.
  */
 import type { Command } from "../../app/schema.ts";
 import { latestRules } from "../../app/schema.ts";
@@ -12,9 +12,9 @@ import type { Market } from "../../market/state/market.ts";
 
 export interface RulesUpgradeHost {
   readonly market: Pick<Market, "rules">;
-  /** The newest version that this replica and every process connected to it support. */
+  /** Returns the newest rules version that this replica and every process connected to it support. */
   knownLocally(): number;
-  /** The lowest `knownLocally` of all other replicas. Never rejects. */
+  /** Asks all other replicas for their `knownLocally` rules version, and returns the lowest. Never rejects. */
   knownByPeers(): Promise<number>;
   /** Proposes the command if this replica still leads. */
   propose(command: Command): void;
@@ -28,7 +28,7 @@ export class RulesUpgrade {
     this.#host = host;
   }
 
-  /** The leader calls this periodically. */
+  /** Proposes to adopt a newer rules version if all processes support it. The leader calls this periodically. */
   async proposeIfSupported(): Promise<void> {
     const { market, knownLocally, knownByPeers, propose } = this.#host;
     const isNewer = (known: number): boolean => known > market.rules.version;

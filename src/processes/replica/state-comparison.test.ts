@@ -6,7 +6,7 @@ import { compareStates, divergedAt, minorityReplicas, type ReplicaHash } from ".
 const hashAt = (name: string, position: number, hash: string): ReplicaHash => ({ name, position, hash });
 const names = ["order-1", "order-2"];
 
-test("replicas are compared at the highest position for which all hashes are known", () => {
+test("replicas' states are compared at the highest position for which every replica has reported a hash", () => {
   const sightings = [
     hashAt("order-1", 1_024, "aa"),
     hashAt("order-1", 2_048, "bb"),
@@ -17,7 +17,7 @@ test("replicas are compared at the highest position for which all hashes are kno
   assert.deepEqual(compareStates(names, sightings), { kind: "equal", position: 2_048, hash: "bb" });
 });
 
-test("a difference is found even if the replicas agree at a higher position", () => {
+test("different state hashes at one position are reported even if the replicas agree at a higher position", () => {
   const sightings = [
     hashAt("order-1", 2, "xx"),
     hashAt("order-2", 2, "xx"),
@@ -28,17 +28,17 @@ test("a difference is found even if the replicas agree at a higher position", ()
   assert.equal(found.kind === "different" && found.position, 1);
 });
 
-test("two different hashes of one replica at the same position are a difference", () => {
+test("one replica that reports two different state hashes for the same position counts as a difference", () => {
   const found = compareStates(["order-1"], [hashAt("order-1", 7, "aa"), hashAt("order-1", 7, "bb")]);
   assert.equal(found.kind, "different");
 });
 
-test("without a common position there is no result", () => {
+test("comparing replicas that have no hash at the same position reports no-common-position", () => {
   const apart = [hashAt("order-1", 1, "aa"), hashAt("order-2", 2, "bb")];
   assert.deepEqual(compareStates(names, apart), { kind: "no-common-position" });
 });
 
-test("the replica that differs from a majority is named; without a majority, none is", () => {
+test("minorityReplicas names the replica whose hash differs from the majority's, and nobody if no hash has a majority", () => {
   const third = hashAt("order-3", 7, "aa");
   assert.deepEqual(minorityReplicas([hashAt("order-1", 7, "aa"), hashAt("order-2", 7, "bb"), third]), [
     "order-2",
@@ -68,13 +68,13 @@ function cluster(...published: readonly (readonly string[])[]): ClusterStatus {
   return { market: "toys", resource: "products", engine: "embedded", leader: null, term: 1, processes };
 }
 
-test("a replica has diverged if a majority of all replicas has another hash", () => {
+test("a replica has diverged if a majority of all replicas agrees on a different state hash at the same position", () => {
   const one = cluster(["a", "b"], ["a", "x"], ["a", "b"]);
   assert.equal(divergedAt("order-2", one), 2_048);
   assert.equal(divergedAt("order-1", one), undefined);
 });
 
-test("a replica has diverged if a majority has another hash at an older position", () => {
+test("a replica's divergence is detected at an older position if no hash has a majority at the newest one", () => {
   const one = cluster(["a", "b"], ["x", "y"], ["a"]);
   assert.equal(divergedAt("order-2", one), 1_024);
   assert.equal(divergedAt("order-1", one), undefined);

@@ -14,7 +14,10 @@ export interface ReplicaHash {
 
 type ReplicaStatus = ClusterStatus["processes"][number];
 
-/** The hashes that a replica publishes at fixed positions: every 1,024 commands, of which it keeps the last sixteen. */
+/**
+ * Returns the state hashes that a replica has published. It publishes one every 1,024 commands, and keeps the last
+ * sixteen.
+ */
 function publishedHashes({ name, hashes = [] }: ReplicaStatus): readonly ReplicaHash[] {
   return hashes.map((published) => ({ name, ...published }));
 }
@@ -45,8 +48,9 @@ function byPosition(reports: readonly ReplicaHash[]): readonly (readonly [number
 }
 
 /**
- * Compares the replicas `names` at the highest position for which every hash is known. A difference between any two
- * replicas, at any position, takes precedence: those replicas have diverged.
+ * Compares the state hashes of the replicas in `names`. Returns `different` if any two hashes at the same position
+ * differ. Otherwise returns `equal`, with the highest position for which every replica's hash is known, if there is
+ * one.
  */
 export function compareStates(names: readonly string[], reports: readonly ReplicaHash[]): StateComparison {
   let common: StateComparison = { kind: "no-common-position" };
@@ -66,8 +70,8 @@ export function compareStates(names: readonly string[], reports: readonly Replic
 }
 
 /**
- * Given hashes at one position, the replicas whose hash differs from that of a majority; none if no hash has a
- * majority. `replicaCount` is the number of all replicas, including those without a hash at this position.
+ * Given state hashes at one position, returns the replicas whose hash differs from the majority's, or none if no hash
+ * has a majority. `replicaCount` is the number of all replicas, including those without a hash at this position.
  */
 export function minorityReplicas(
   hashes: readonly ReplicaHash[],
@@ -93,7 +97,10 @@ export function divergedAt(name: string, { processes }: ClusterStatus): number |
   return divergence?.[0];
 }
 
-/** Whether every replica has published its hash at this position, so that another comparison could find nothing new. */
+/**
+ * Whether every replica has published its state hash for position `at`. If so, comparing that position again could find
+ * nothing new.
+ */
 export const isPublishedByAll = (at: number, { processes }: ClusterStatus): boolean =>
   processes.every(
     ({ role, hashes = [] }) => role !== "order" || hashes.some(({ position }) => position === at),

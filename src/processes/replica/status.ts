@@ -27,8 +27,8 @@ function describeRecovery(log: OperatedLog, { copying }: Replica, isRebuilding: 
 }
 
 /**
- * The status of an order replica. `isRebuilding` means that the store is being rebuilt, and still lacks entries that the log had at
- * the start.
+ * Returns the status of an order replica. `isRebuilding` means that its store is being rebuilt, and still lacks entries
+ * that the log had when the rebuild began.
  */
 export function replicaStatus(log: OperatedLog, replica: Replica, isRebuilding: boolean): ProcessStatus {
   const { term, leader } = log.leadership;
@@ -63,7 +63,7 @@ export function replicaStatus(log: OperatedLog, replica: Replica, isRebuilding: 
 
 const replicaStates: readonly ReplicaState[] = ["leader", "follower", "candidate", "recovering"];
 
-/** The metrics of an order replica, besides those of every process. */
+/** Returns the metrics that are specific to an order replica. Metrics common to all processes are added elsewhere. */
 export function replicaSamples(
   status: ProcessStatus,
   log: OperatedLog,
