@@ -1,0 +1,55 @@
+/** The example shop on three phones: before the opening, in the queue, and with a pair in the basket. */
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Page } from "playwright-core";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import { bazaar } from "../../lab/harness/processes.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
+import { startProgram } from "../../test/processes/drop.test-support.ts";
+import { newPage, press, type Scene, untilHeading } from "./scene.ts";
+
+const sideBySide = (pictures: readonly Buffer[]): string => `<!doctype html>
+  <style>
+    body { display: flex; gap: 24px; width: max-content; margin: 0; padding: 24px; background: #e6e2da; }
+    img { width: 300px; border-radius: 20px; }
+  </style>
+  ${pictures.map((picture) => `<img src="data:image/png;base64,${picture.toString("base64")}">`).join("")}`;
+
+export const drop: Scene = async (browser, cleanup) => {
+  const data = join(tmpdir(), `bazaar-drop-${process.pid}`);
+  // The first 40 buyers are admitted together, so the crowd leaves a place for the first phone.
+  const flags = ["--data", data, "--port", `${await choosePort()}`, "--crowd", "39", "--opens-in", "30"];
+  const demo = startProgram("demo/start.ts", flags);
+  cleanup.defer(() => demo.stop("SIGTERM"));
+  const [, marketUrl, url = ""] = await demo.says(/^market +(\S+).*^shop +(\S+) /ms);
+  const openPhone = async (colorScheme: "light" | "dark"): Promise<Page> => {
+    const page = await newPage(browser, { colorScheme, viewport: { width: 390, height: 780 } });
+    await page.goto(url);
+    await page.locator(".counter").waitFor();
+    return page;
+  };
+
+  const [early, late] = [await openPhone("light"), await openPhone("dark")];
+  const key = await bazaar("key", "add", "crowd", "--scope", "checkout", "--data", data, "--json");
+  const token: string = JSON.parse(key.stdout).secret;
+  await untilHeading(early, "Opens in");
+  const countdown = await early.screenshot();
+  await press(early, "Join the queue");
+  await untilHeading(early, "It is your turn");
+  await early.getByRole("radio", { name: /^42 / }).check();
+  await press(early, "Put in the basket");
+  await untilHeading(early, "In your basket");
+  await early.mouse.move(0, 0);
+
+  for (let i = 0; i < 150; i++)
+    dataOf(await call(`${marketUrl}/sales/drop/queue`, { token, body: { customer: `buyer-${i}` } }));
+  await press(late, "Join the queue");
+  await late.getByText(/^#\d+$/).waitFor();
+  const queue = await late.screenshot();
+  await early.locator(".taken").first().waitFor();
+  const basket = await early.screenshot();
+
+  const sheet = await newPage(browser);
+  await sheet.setContent(sideBySide([countdown, queue, basket]));
+  return await sheet.locator("body").screenshot();
+};

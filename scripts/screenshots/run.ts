@@ -1,0 +1,55 @@
+/**
+ * `npm run screenshots [-- NAME...]`: plays each scene with real processes in Chromium, and saves it as docs/NAME.png.
+ * The console shows measured latencies, so the machine should be idle.
+ */
+import { execFileSync } from "node:child_process";
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { launchChromium, withoutChromium } from "../../test/processes/browser.test-support.ts";
+import { root } from "../check.ts";
+import { findProgram, installMissing, type Tool } from "../debian-tools.ts";
+import { backOffice } from "./back-office.ts";
+import { consoleCluster } from "./console-cluster.ts";
+import { consoleOrder } from "./console-order.ts";
+import { consoleTimeline } from "./console-timeline.ts";
+import { drop } from "./drop.ts";
+import { playground } from "./playground.ts";
+import type { Scene } from "./scene.ts";
+
+const scenes: Readonly<Record<string, Scene>> = {
+  "console-cluster": consoleCluster,
+  "console-order": consoleOrder,
+  "console-timeline": consoleTimeline,
+  "back-office": backOffice,
+  playground,
+  drop,
+};
+
+const tools: readonly Tool[] = [
+  { debianPackage: "pngquant", isThere: () => findProgram("pngquant") !== undefined },
+  { debianPackage: "fonts-inter", isThere: () => existsSync("/usr/share/fonts/opentype/inter") },
+];
+
+function refuse(message: string): never {
+  console.error(message);
+  process.exit(2);
+}
+
+const names = process.argv.slice(2);
+const unknown = names.find((name) => !Object.hasOwn(scenes, name));
+if (unknown !== undefined)
+  refuse(`No scene is named ${unknown}. Choose from ${Object.keys(scenes).join(", ")}.`);
+if (withoutChromium) refuse("Chromium is missing. Run: apt-get install chromium-headless-shell");
+installMissing(tools);
+const missing = tools.filter(({ isThere }) => !isThere()).map(({ debianPackage }) => debianPackage);
+if (missing.length > 0) refuse(`Packages are missing. Run: apt-get install ${missing.join(" ")}`);
+process.env.FONTCONFIG_FILE = join(import.meta.dirname, "fonts.conf");
+
+for (const [name, scene] of Object.entries(scenes)) {
+  if (names.length > 0 && !names.includes(name)) continue;
+  await using cleanup = new AsyncDisposableStack();
+  const picture = await scene(cleanup.use(await launchChromium()), cleanup);
+  const compressed = execFileSync("pngquant", ["--speed", "1", "--strip", "-"], { input: picture });
+  writeFileSync(join(root, "docs", `${name}.png`), compressed);
+  console.log(`docs/${name}.png: ${Math.round(compressed.length / 1_000)} KB`);
+}

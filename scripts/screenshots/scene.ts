@@ -1,0 +1,39 @@
+/** What the scenes share: their type, and how they open, operate and capture a page. */
+import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
+import { present } from "../../src/lib/assert.ts";
+
+/** Returns a PNG. Whatever a scene starts, it adds to `cleanup`, which is disposed of after a failure too. */
+export type Scene = (browser: Browser, cleanup: AsyncDisposableStack) => Promise<Buffer>;
+
+export const waitMs = 120_000;
+
+export async function newPage(browser: Browser, options: BrowserContextOptions = {}): Promise<Page> {
+  const page = await browser.newPage({
+    viewport: { width: 1_200, height: 1_200 },
+    deviceScaleFactor: 1.5,
+    locale: "en-GB",
+    timezoneId: "Europe/Berlin",
+    reducedMotion: "reduce",
+    ...options,
+  });
+  page.setDefaultTimeout(waitMs);
+  return page;
+}
+
+export const press = (page: Page, name: string): Promise<void> =>
+  page.getByRole("button", { name, exact: true }).click();
+
+export const follow = (page: Page, name: string): Promise<void> =>
+  page.getByRole("link", { name, exact: true }).click();
+
+export const untilHeading = (page: Page, name: string): Promise<void> =>
+  page.getByRole("heading", { name, exact: true }).waitFor();
+
+/** Captures the page from its top to `margin` pixels below `last`. The default is less than the gap between two cards. */
+export async function captureThrough(last: Locator, margin = 13): Promise<Buffer> {
+  const page = last.page();
+  await page.mouse.move(0, 0);
+  const { width } = present(page.viewportSize(), "the viewport");
+  const { y, height } = present(await last.boundingBox(), "the last element of the picture");
+  return await page.screenshot({ clip: { x: 0, y: 0, width, height: y + height + margin } });
+}
