@@ -67,7 +67,10 @@ async function run(words: readonly string[]): Promise<ExitCode> {
   }
 }
 
-/** The subcommands that diagnose a market also explain how to start it, or why it cannot be started. */
+/**
+ * If `status`, `doctor` or `check` failed because the market is not running, returns an error that explains how to
+ * start it, or why it cannot be started.
+ */
 async function explainNotRunning(
   error: unknown,
   { subcommand }: ParsedSubcommand,
@@ -83,7 +86,10 @@ async function explainNotRunning(
     : new CommandFailure(exitCodes.unreachable, `${error.message}\n${advice}`);
 }
 
-/** Errors are told apart by their names, because a bundle and a program outside it have their own copies of the classes. */
+/**
+ * Converts any error to a message and an exit code. Error classes are recognized by name rather than `instanceof`,
+ * because the bundled CLI and separately loaded modules each have their own copy of a class.
+ */
 function toCommandFailure(error: unknown): CommandFailure {
   if (!(error instanceof Error)) return new CommandFailure(exitCodes.failure, String(error));
   if (isDiskFull(error)) {

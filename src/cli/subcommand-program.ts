@@ -4,8 +4,8 @@ import { loadLab } from "./programs/load-lab.ts";
 import { unbundledUrl } from "./programs/unbundled-url.ts";
 
 /**
- * These imports make the programs parts of the command line's bundle (scripts/bundle.ts). `console` and `process` stay outside,
- * because they share modules with the lab.
+ * The subcommands whose modules are part of the CLI's JavaScript bundle (scripts/bundle.ts), which these imports
+ * achieve. `console` and `process` are not bundled, because they share modules with lab/.
  */
 const bundled: Readonly<Record<string, () => Promise<SubcommandProgram>>> = {
   access: () => import("./subcommands/access.ts"),

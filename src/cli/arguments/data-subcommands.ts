@@ -101,7 +101,8 @@ export const dataSubcommands = {
       "Both actions apply to the archive of this host. `copy` needs a running market, and waits until the copy is verified.",
     ],
   }),
-  // This is the archive's maintenance. The name stays, because replicas of an older version may run it after an upgrade.
+  // This subcommand maintains the archive. Do not rename it: after an upgrade, replicas that still run the older
+  // version may call it by this name.
   "archive-upkeep": subcommand({
     summary: "maintain the archive: take a full copy if one is due, and delete expired files",
     flags: {

@@ -4,7 +4,7 @@ import { CommandFailure } from "../../lib/command-line/command-failure.ts";
 import { npmBannerWarning, rewriteCommandHints } from "./invocation.ts";
 import { requireFlagsPassedOn } from "./parse.ts";
 
-test("messages show commands in the form that the user types", () => {
+test("commands suggested in messages are rewritten to match how the user started Bazaar: npm start, npm run, npx or bazaar", () => {
   const forms = [
     [undefined, "bazaar up --port N", "bazaar status"],
     ["test", "bazaar up --port N", "bazaar status"],
@@ -18,7 +18,7 @@ test("messages show commands in the form that the user types", () => {
   }
 });
 
-test("an installed package does not mention npm scripts of a checkout", () => {
+test("when Bazaar is installed as a package, messages suggest the bazaar command instead of the repository's npm scripts", () => {
   const text = "npm run bazaar -- kill all, then `npm start -- --data lessons`, or `npm start`";
   const npx = { npm_lifecycle_event: "npx" };
   assert.equal(rewriteCommandHints(text, npx, false), text);
@@ -29,7 +29,7 @@ test("an installed package does not mention npm scripts of a checkout", () => {
   assert.match(rewriteCommandHints(text, {}, true), /^bazaar kill all, .*`bazaar up`$/);
 });
 
-test("flags that npm did not pass on are detected", () => {
+test("a command is refused if npm swallowed its flags because the user left out the -- separator", () => {
   const refusal = (words: readonly string[], environment: NodeJS.ProcessEnv): string | undefined => {
     try {
       requireFlagsPassedOn(words, environment);
@@ -47,7 +47,7 @@ test("flags that npm did not pass on are detected", () => {
   assert.equal(refusal(["up"], { npm_lifecycle_event: "start", npm_config_cache: "/x" }), undefined, "npm's");
 });
 
-test("the warning about npm's banner appears only under npm run without --silent", () => {
+test("the warning that npm printed a banner before the output appears only under npm run without --silent", () => {
   const run = { npm_package_name: "bazaar", npm_lifecycle_event: "bazaar" };
   assert.match(npmBannerWarning(run) ?? "", /use `npx --no-install bazaar`/);
   for (const other of [

@@ -1,6 +1,7 @@
 /**
- * How the user runs this program: `npm start`, `npm run bazaar --`, `npx --no-install bazaar`, or `bazaar`. Messages show commands
- * in the same form. npm passes flags on only after a `--`; it takes flags before it as its own, and only warns.
+ * Detects how the user runs this program (`npm start`, `npm run bazaar --`, `npx --no-install bazaar`, or `bazaar`), so
+ * that messages can suggest commands in the same form. npm passes on only the flags that follow `--`. It treats earlier
+ * flags as its own, and only prints a warning.
  */
 import { existsSync } from "node:fs";
 import { programFolder } from "../../lib/module-url.ts";
@@ -18,13 +19,17 @@ export function invocationOf(subcommand: string, { npm_lifecycle_event: script }
 }
 
 /**
- * Whether Bazaar runs as a dependency of another project. Some messages name npm scripts, which exist only in a
- * checkout. The presence of sources does not prove a checkout, because Yarn 1 installs them too.
+ * Whether Bazaar runs as a dependency of another project, rather than from a checkout of its repository. Some messages
+ * name npm scripts, which exist only in a checkout. Looking for src/ is not enough to tell the two apart, because Yarn
+ * 1 installs the sources too.
  */
 export const isInstalledPackage =
   programFolder.href.includes("/node_modules/") || !existsSync(new URL("src/cli/main.ts", programFolder));
 
-/** Rewrites each command in a text, which is written as `bazaar SUBCOMMAND …` in backticks, to the form that the user typed. */
+/**
+ * Rewrites every `bazaar SUBCOMMAND …` in a message to match how the user started the program, such as `npm run bazaar
+ * -- SUBCOMMAND …`.
+ */
 export function rewriteCommandHints(
   text: string,
   environment: Environment,
@@ -43,9 +48,9 @@ export function rewriteCommandHints(
 }
 
 /**
- * Returns a warning that `npm run bazaar` has printed its banner (the script's name and command) before the redirected
- * output. A project cannot turn the banner off without also silencing npm's errors. Returns `undefined` under `npx`,
- * which prints no banner, and under the user's own npm scripts.
+ * Returns a warning for the user if `npm run bazaar` has printed its banner (the script's name and command), which
+ * would end up in redirected output. A project cannot turn the banner off without also silencing npm's errors. Returns
+ * `undefined` under `npx`, which prints no banner, and under the user's own npm scripts.
  */
 export function npmBannerWarning(environment: Environment): string | undefined {
   const { npm_lifecycle_event, npm_package_name, npm_config_loglevel, npm_config_json } = environment;

@@ -15,7 +15,8 @@ for (const [what, bytes] of [
   ["UTF-16, big-endian", Buffer.concat([Buffer.of(0xfe, 0xff), Buffer.from(utf16).swap16()])],
   ["UTF-16, big-endian, without a byte order mark", Buffer.from(utf16).swap16()],
 ] as const) {
-  test(`a file in ${what} is read`, () => assert.deepEqual(decodeTextFile(bytes), { ok: true, text }));
+  test(`a text file encoded as ${what} is decoded correctly`, () =>
+    assert.deepEqual(decodeTextFile(bytes), { ok: true, text }));
 }
 
 test("an empty file is decoded as an empty string", () => {
@@ -33,7 +34,7 @@ for (const [what, bytes, problem] of [
   ["UTF-32 without a mark", Buffer.of(0x7b, 0, 0, 0, 0x7d, 0, 0, 0), /^is in UTF-32/],
   ["half of UTF-16", Buffer.of(0xff, 0xfe, 0x7b), /^is invalid UTF-16/],
 ] as const) {
-  test(`a file in ${what} is refused`, () => {
+  test(`a text file in an unsupported or broken encoding (${what}) is refused with an explanation`, () => {
     const decoded = decodeTextFile(bytes);
     assert.ok(!decoded.ok);
     assert.match(decoded.problem, problem);
@@ -52,7 +53,7 @@ test("arbitrary bytes are either decoded or refused with a message", () => {
   );
 });
 
-test("a duplicate field is reported with its path, in every notation", () => {
+test("a duplicate JSON field is reported with its path, even if its name is written with Unicode escapes", () => {
   const text = `{"a": 1, "b": [{"c": "c"}, {"c": [{}], "\\u0063": {"c": 2}}], "c": {"a": [1, 2]}, "a": 3}`;
   const parsed = parseJsonText(text);
   assert.deepEqual(parsed, { ok: true, value: JSON.parse(text), repeated: ["b[1].c", "a"] });
@@ -68,19 +69,19 @@ for (const [text, problem] of [
   ['{\n "price": 4,50,\n "b": 1}', "4,50 needs a point instead of the comma (line 2 column 8)"],
   ['{"a": 1,\n}', "Expected double-quoted property name in JSON at position 9 (line 2 column 1)"],
 ] as const) {
-  test(`the error in ${JSON.stringify(text)} is reported with its place: ${problem}`, () => {
+  test(`the JSON syntax error in ${JSON.stringify(text)} is reported as: ${problem}`, () => {
     assert.deepEqual(parseJsonText(text), { ok: false, problem });
   });
 }
 
-test("nesting that is too deep for the stack is parsed, or refused with a message", () => {
+test("very deeply nested JSON is parsed, or refused with a message, without a stack overflow", () => {
   const open = "[".repeat(100_000);
   assert.equal(parseJsonText(open + "]".repeat(100_000)).ok, true);
   const refused = parseJsonText(`${open}NaN`);
   assert.match(refused.ok ? "" : refused.problem, /Unexpected token 'N'/);
 });
 
-test("valid JSON gives the same value as JSON.parse, without false duplicates", () => {
+test("valid JSON parses to the same value as with JSON.parse, and no field is wrongly reported as a duplicate", () => {
   fc.assert(
     fc.property(fc.json(), (text) => {
       assert.deepEqual(parseJsonText(text), { ok: true, value: JSON.parse(text), repeated: [] });

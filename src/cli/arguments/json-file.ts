@@ -29,7 +29,7 @@ function encodingOf([a, b, c, d]: Uint8Array): Encoding {
   return (a === 0xfe && b === 0xff) || (a === 0 && c === 0) ? "utf-16be" : "utf-8";
 }
 
-/** The first byte that is not valid UTF-8, with its line. */
+/** Describes the first byte that is not valid UTF-8, such as "the byte 0xE4 in line 2". */
 function describeInvalidByte(bytes: Uint8Array): string {
   for (let line = 1, start = 0; start < bytes.length; line++) {
     const end = bytes.indexOf(lineBreak, start);
@@ -63,7 +63,10 @@ export type ParsedJson =
   | { readonly ok: true; readonly value: unknown; readonly repeated: readonly string[] }
   | { readonly ok: false; readonly problem: string };
 
-/** Visits the text. The parser is recursive, so it stops where the nesting is too deep for the stack. */
+/**
+ * Runs `visitor` over the JSON text. If the nesting is so deep that the recursive parser overflows the stack, the walk
+ * ends silently.
+ */
 function walk(text: string, visitor: JSONVisitor): void {
   try {
     visit(text, visitor, { disallowComments: true });
@@ -80,7 +83,7 @@ const duplicateFieldsMax = 1_000;
 
 function findDuplicateFields(text: string): readonly string[] {
   const repeated: string[] = [];
-  /** The fields of each object whose closing bracket has not been read yet. */
+  /** For each JSON object that is still open, the field names seen in it so far. */
   const open: Set<string>[] = [];
   walk(text, {
     onObjectBegin: () => void open.push(new Set()),
@@ -103,7 +106,10 @@ function formatLineAndColumn(text: string, offset: number): string {
   return `(line ${lines.length} column ${(lines.at(-1)?.length ?? 0) + 1})`;
 }
 
-/** Finds the first token that is not allowed: an extra punctuation mark, `NaN`, a comment, a no-break space. */
+/**
+ * Describes the first token that JSON does not allow, such as an extra punctuation mark, `NaN`, a comment or a no-break
+ * space.
+ */
 function describeUnexpectedToken(text: string): string | undefined {
   let end = text.length;
   walk(text, {

@@ -1,4 +1,7 @@
-/** The flags `--log` and `--join` of `up`: a protocol, or the address of an external engine. */
+/**
+ * Parses the flags `--log` and `--join` of `up`. Their value names a built-in replication protocol, or is the URL of an
+ * external log engine (etcd or PostgreSQL).
+ */
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { choice, type Flag } from "../../lib/command-line/flags.ts";
 import {
@@ -10,7 +13,7 @@ import {
 
 export interface LogChoice {
   readonly engine: "embedded" | "course" | EngineScheme;
-  /** The address of an external engine. */
+  /** The URL of the external log engine (etcd or PostgreSQL), if one is used. */
   readonly url?: string;
 }
 
@@ -20,8 +23,8 @@ export function logFlag(help: string): Flag<LogChoice> {
   const protocol = choice(["embedded", "course"], help);
   const parse = (name: string, text: string): LogChoice => {
     if (isEngineUrl(text)) return parseUrl(name, text);
-    // Text with these characters is probably an incomplete address. The usual error would suggest a protocol name, and
-    // could show a password.
+    // Text that contains ":", "." or "=" is probably an incomplete URL. The generic error for an invalid choice would
+    // suggest a protocol name, and would quote the text, which may contain a password.
     if (/[:.=]/.test(text))
       throw usageFailure(
         `An address in --${name} must begin with ${engineSchemes.map((one) => `${one}://`).join(" or ")}.`,
@@ -31,12 +34,15 @@ export function logFlag(help: string): Flag<LogChoice> {
   return { help, placeholder: "embedded|URL|course", default: embedded, defaultText: "embedded", parse };
 }
 
-/** A flag that accepts only the address of an external engine. */
+/** Declares a flag that accepts only the URL of an external log engine (etcd or PostgreSQL). */
 export function engineFlag(help: string): Flag<LogChoice | undefined> {
   return { help, placeholder: "URL", default: undefined, parse: parseUrl };
 }
 
-/** A flag that accepts the address of an external engine, or `embedded` for the built-in log. */
+/**
+ * Declares a flag that accepts the URL of an external log engine (etcd or PostgreSQL), or `embedded` for the built-in
+ * log.
+ */
 export function optionalEngineFlag(help: string): Flag<LogChoice | undefined> {
   return {
     ...engineFlag(help),

@@ -26,7 +26,7 @@ async function refusal(...words: string[]): Promise<string> {
   return assert.fail(`${words.join(" ")} was accepted`);
 }
 
-test("flags are parsed by their kinds, and missing ones have their defaults", async () => {
+test("flag values are parsed into their declared types, and omitted flags get their defaults", async () => {
   const parsed = await parse(["up", "--port", "9000", "--market=toys"]);
   assert.deepEqual(parsed.flags, {
     market: "toys",
@@ -75,7 +75,7 @@ test("flags are parsed by their kinds, and missing ones have their defaults", as
   });
 });
 
-test("a repeatable flag has all its values", async () => {
+test("a flag that may be repeated collects all its values in a list", async () => {
   const parsed = await parse(["up", "--allow-origin", "https://a.example", "--allow-origin=*"]);
   assert.deepEqual(parsed.flags["allow-origin"], ["https://a.example", "*"]);
   assert.match(await refusal("up", "--allow-origin="), /--allow-origin must not be empty/);
@@ -92,13 +92,13 @@ test("the default of --log-segment equals the write-ahead log's default segment 
   assert.equal(Number(subcommands.up?.flags["log-segment"]?.default) * 1024 * 1024, defaultSegmentBytes);
 });
 
-test("operands and switches may appear in any order", async () => {
+test("operands and flags may appear in any order on the command line", async () => {
   const parsed = await parse(["kill", "--stay-down", "order-3", "--data", "x"]);
   assert.deepEqual(parsed.operands, ["order-3"]);
   assert.deepEqual(parsed.flags, { "stay-down": true, data: "x" });
 });
 
-test("a missing, empty, repeated or out-of-range value is refused", async () => {
+test("a flag with a missing, empty, repeated or out-of-range value is refused", async () => {
   assert.match(await refusal("up", "--port"), /--port needs a value/);
   assert.match(await refusal("up", "--port", "--host", "x"), /--port needs a value/);
   assert.match(await refusal("up", "--data="), /--data must not be empty/);
@@ -144,7 +144,7 @@ test("help lists every subcommand but the internal ones, and every flag of a sub
   assert.deepEqual(parseCommandLine([]), { kind: "help", subcommand: undefined });
 });
 
-test("every subcommand of a feature is listed, and no name is used twice", () => {
+test("every subcommand and setting that a feature declares is registered in the CLI under a unique name", () => {
   for (const subcommand of featureSubcommands)
     assert.equal(subcommands[subcommand.name], subcommand, subcommand.name);
   for (const setting of featureSettings)
@@ -152,7 +152,7 @@ test("every subcommand of a feature is listed, and no name is used twice", () =>
   assert.equal(new Set(featureSettings.map(({ name }) => name)).size, featureSettings.length);
 });
 
-test("every subcommand sends a request or has a program", async () => {
+test("every subcommand is implemented, either as a request to the supervisor or as a module with a run function", async () => {
   for (const [name, { request }] of Object.entries(subcommands))
     assert.equal(typeof (request ?? (await loadProgram(name)).run), "function", name);
 });

@@ -1,6 +1,6 @@
 /**
- * Parses the command line: to a subcommand with its flags and operands, to a request for help, or to a
- * `CommandFailure`.
+ * Parses the command line into a subcommand with its flags and operands, or into a request for help. Invalid input
+ * throws `CommandFailure`.
  */
 import { parseArgs } from "node:util";
 import { present } from "../../lib/assert.ts";
@@ -15,7 +15,7 @@ import { subcommands } from "./subcommand-table.ts";
 export interface ParsedSubcommand {
   readonly kind: "run";
   readonly subcommand: string;
-  /** The texts of the flags, which settings.ts turns into values. */
+  /** The unparsed values of each flag on the command line, by flag name. settings.ts parses them. */
   readonly given: ReadonlyMap<string, readonly string[]>;
   readonly operands: readonly string[];
 }
@@ -28,7 +28,7 @@ type ParsedCommandLine =
 const isSubcommand = (word: string): boolean => Object.hasOwn(subcommands, word);
 export const specOf = (subcommand: string): SubcommandSpec => present(subcommands[subcommand], subcommand);
 
-/** The flags in the subcommand's `--help`. */
+/** Returns the flags that the subcommand's `--help` lists. */
 export function listedFlags(subcommand: string): Flags {
   const { flags, internal } = specOf(subcommand);
   return flags.data === undefined || internal ? flags : { ...flags, config };
@@ -105,10 +105,16 @@ function checkOperands(subcommand: string, names: readonly string[], operands: r
     throw usageFailure(`${subcommand} does not take ${quoteForMessage(extra)}.`, `${usage} [flags]`);
 }
 
-/** Flags that npm has too: if one is set, the user may have meant npm's. */
+/**
+ * Flag names that npm also has. If npm kept one of these for itself, the user may have intended that, so it is not an
+ * error.
+ */
 const npmFlags: ReadonlySet<string> = new Set(["all", "cache", "json", "name", "only", "p"]);
 
-/** Throws `CommandFailure` if npm did not pass on a flag of the subcommand, which would then run without it. */
+/**
+ * Throws `CommandFailure` if npm swallowed one of the subcommand's flags because the user left out `--`. Otherwise the
+ * subcommand would silently run without that flag.
+ */
 export function requireFlagsPassedOn(
   [subcommand = "", ...words]: readonly string[],
   environment: Environment,
@@ -129,7 +135,7 @@ export function requireFlagsPassedOn(
   );
 }
 
-/** Throws `CommandFailure` with exit code 2. */
+/** Parses the command-line arguments. Throws `CommandFailure` with exit code 2 if they are invalid. */
 export function parseCommandLine(words: readonly string[]): ParsedCommandLine {
   const [first, ...rest] = words;
   if (first === undefined || first === "--help" || first === "-h")
@@ -152,7 +158,7 @@ export function parseCommandLine(words: readonly string[]): ParsedCommandLine {
   );
 }
 
-/** Subcommands of other programs that people may try here. */
+/** Maps subcommands that people know from other programs to the Bazaar subcommand to suggest instead. */
 const subcommandSuggestions: ReadonlyMap<string, string> = new Map([
   ["stop", "down"],
   ["quit", "down"],

@@ -10,9 +10,9 @@ import { decodeTextFile } from "./json-file.ts";
 
 const fileBytesMax = 64 * 1024;
 
-/** `subject` names the file at the beginning of a sentence. */
+/** Reads a small text file. `subject` describes the file at the start of error messages. */
 async function readText(path: string, subject: string): Promise<string> {
-  // Stops one byte after the limit, because the path may be a device without an end.
+  // Reads at most `fileBytesMax` + 1 bytes, because the path may name an endless device such as /dev/zero.
   const bytes = await buffer(createReadStream(path, { end: fileBytesMax })).catch((error: Error) => {
     throw usageFailure(`${subject} cannot be read: ${error.message.replace(/, \w+(?: '.*')?$/s, "")}.`);
   });
@@ -32,7 +32,7 @@ async function readText(path: string, subject: string): Promise<string> {
 export async function readSecret(name: string, path: string): Promise<string> {
   const subject = `The file that ${name}_FILE names`;
   const text = await readText(path, subject);
-  // Only a password may begin or end with a space.
+  // Passwords may begin or end with a space, so only line breaks are removed from them. Other secrets are trimmed.
   const secret = name.endsWith("_PASSWORD") ? text.split(/\r|\n/).filter(Boolean).join("\n") : text.trim();
   if (secret === "")
     throw usageFailure(`${subject} is empty.`, `Write the secret into it, or unset ${name}_FILE.`);
@@ -96,7 +96,10 @@ function adviceForUnknownKey(key: string, keys: readonly string[]): string {
 const isScalar = ({ type }: Node): boolean => type === "string" || type === "number" || type === "boolean";
 const textOf = ({ value }: Node): string => String(value).trim();
 
-/** The entries of a settings file, without those that are `null`. Throws `CommandFailure`, also for a key not in `keys`. */
+/**
+ * Reads the entries of a settings file, skipping `null` values. Throws `CommandFailure` if the file is invalid or has a
+ * key that is not in `keys`.
+ */
 export async function readSettingsFile(
   path: string,
   origin: string,
@@ -118,7 +121,8 @@ export async function readSettingsFile(
     if (!(list ?? [node]).every(isScalar))
       throw usageFailure(`${subject} must be a string, a number, true, false, or a list of strings.`);
     const value = list?.map(textOf) ?? textOf(node);
-    // A Windows path with single backslashes is valid JSON if they form escapes such as \t or \n.
+    // Catches Windows paths written with single backslashes: JSON reads \t in "C:\temp" as a control character, and
+    // likewise the other escapes.
     if (/\p{Cc}/u.test(`${value}`))
       throw usageFailure(
         `${subject} has a control character.`,

@@ -58,7 +58,7 @@ test("flags override variables, variables override the settings file, and lists 
   });
 });
 
-test("every flag of up has a unique environment variable and a key in the settings file", async () => {
+test("every flag of the up subcommand can also be set by its own environment variable and by a key in the settings file", async () => {
   const taken = [
     ...secretVariables.flatMap((name) => [name, `${name}_FILE`]),
     "BAZAAR_URL",
@@ -96,7 +96,7 @@ test("unrelated environment variables are ignored silently, but a misspelt setti
   );
 });
 
-test("subcommands other than up take only the data directory from the settings", async () => {
+test("subcommands other than `up` read only the data directory from environment variables and the settings file", async () => {
   const environment = { ...withFile({ data: "/srv/a", lab: true }), BAZAAR_PORT: "1", BAZAAR_ORDERS: "5" };
   await assertFlags("console", environment, { data: "/srv/a", port: 0, lab: false });
   await assertFlags("rehearse", { ...environment, BAZAAR_DATA: "b" }, { data: "b", orders: "3" });
@@ -112,7 +112,7 @@ test("subcommands other than up take only the data directory from the settings",
   );
 });
 
-test("if both --log and --join are set, the source with higher precedence wins, for restore too", async () => {
+test("if --log and --join are both set, the one from the source with higher precedence wins, in `up` and `restore`", async () => {
   const etcd = { engine: "etcd", url: "etcd://a" };
   const joins = { BAZAAR_JOIN: etcd.url, BAZAAR_ORDERS: "1", BAZAAR_HOST_NAME: "b" };
   await assertFlags("up --log embedded", joins, { join: undefined });
@@ -135,13 +135,13 @@ test("relative paths in the settings file are resolved against its directory, an
   });
 });
 
-test("the settings file is accepted in the forms that editors save", async () => {
+test("the settings file may have a byte order mark, UTF-16 encoding, CRLF line ends, comments and trailing commas", async () => {
   const text = '\ufeff// mine\r\n{ "port": "9", /* off */ "cache": null,\r\n"host-name": " köln ", }\r\n';
   for (const bytes of [Buffer.from(text), Buffer.from(text, "utf16le")])
     await assertFlags(`up --config ${file(bytes)}`, {}, { port: 9, cache: undefined, "host-name": "köln" });
 });
 
-test("the error for an invalid setting names its source", async () => {
+test("the error for an invalid setting names the environment variable or the line of the settings file that set it", async () => {
   assert.match(await refusal({ BAZAAR_PORT: "http" }), /integer.*\n--port is set by BAZAAR_PORT\./);
   assert.match(await refusal({ BAZAAR_LAB: "maybe" }), /true or false.*\n.*BAZAAR_LAB/);
   assert.match(
@@ -169,7 +169,7 @@ test("the error for an invalid setting names its source", async () => {
     assert.match(await refusal({ BAZAAR_CONFIG: file(text) }), expected);
 });
 
-test("a secret moves from its file into the environment, and is never shown", async () => {
+test("a secret given in a _FILE variable is loaded into the environment, and is hidden in the list of settings", async () => {
   const environment = {
     BAZAAR_TOKEN: "",
     BAZAAR_TOKEN_FILE: file("\ufeffsesame \r\n"),
@@ -195,7 +195,7 @@ test("a secret file that is empty, missing or has extra content is refused witho
   assert.doesNotMatch(mistaken, /sesame/);
 });
 
-test("the archive rereads its credentials file, and keeps the previous key while the file is empty", async () => {
+test("the S3 archive rereads its secret access key from a file, and keeps the previous key while the file is empty", async () => {
   const path = file("first\n");
   const environment = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY_FILE: path };
   await resolved("up", environment);

@@ -1,6 +1,7 @@
 /**
- * Finds the values of a subcommand's flags. A setting, which is a flag of `up`, comes from the command line, or else from its
- * variable, or else from the file of `--config`. All three give text, which the flag's own `parse` checks.
+ * Resolves the values of a subcommand's flags. The flags of `up` are called settings. Each setting is taken from the
+ * command line, or else from its environment variable, or else from the `--config` file. All three sources give text,
+ * which the flag's `parse` function validates.
  */
 import { statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
@@ -23,7 +24,9 @@ import { flagsOf, type ParsedSubcommand, specOf } from "./parse.ts";
 const sources = ["flag", "variable", "file"] as const;
 
 interface RawSetting {
-  /** The unparsed values. Only a repeatable flag has several. The value of a switch is a word for yes or no. */
+  /**
+   * The unparsed values. Only a repeatable flag has several. A boolean flag's value is a word such as "true" or "off".
+   */
   readonly texts: readonly string[];
   readonly source: (typeof sources)[number];
   /** Where the setting comes from: a flag, a variable, or a line of the settings file. */
@@ -47,20 +50,24 @@ const displayedVariables = [
   "AWS_PROFILE",
 ];
 
-/** The settings that a subcommand takes from the environment and the file. */
+/** Returns the names of the settings that a subcommand reads from environment variables and the `--config` file. */
 function settingsTakenBy(subcommand: string): readonly string[] {
   const { flags, settings = [], internal } = specOf(subcommand);
   if (settings === "all") return Object.keys(upFlags);
   return internal || flags.data === undefined ? [] : ["data", ...settings];
 }
 
-/** A pipe can be read only once, and a descriptor's path means another file in each process. */
+/**
+ * Whether a file can be read again later, by any process. A pipe can be read only once, and a path such as /dev/fd/3
+ * means a different file in each process.
+ */
 const isRereadable = (path: string): boolean =>
   !/^\/(dev\/(fd|stdin)|proc\/)/.test(path) && statSync(path).isFile();
 
 /**
- * Replaces each `NAME_FILE` in `environment` by `NAME`, where this process and its children look for the secret. Returns
- * where the secrets come from.
+ * For each secret variable `NAME`, reads the file that `NAME_FILE` points to, and stores the secret in
+ * `environment[NAME]`, where this process and its children look for it. Removes `NAME_FILE`. Returns the source of each
+ * secret, with the value hidden.
  */
 async function loadSecrets(
   names: readonly string[],
@@ -90,7 +97,8 @@ function effectiveVariable(name: string, value: string | undefined): SettingInFo
 function fromVariable(name: string, environment: Environment): RawSetting | undefined {
   const origin = envVariableOf(name);
   const text = environment[origin]?.trim();
-  // For a Service named bazaar, Kubernetes sets BAZAAR_PORT=tcp://10.0.0.1:8000 in every pod.
+  // Ignores URLs in port variables: if a Kubernetes Service is named bazaar, every pod gets a variable such as
+  // BAZAAR_PORT=tcp://10.0.0.1:8000.
   if (!text || (origin.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(text))) return undefined;
   const texts = upFlags[name]?.isRepeatable ? text.split(/[\s,]+/).filter(Boolean) : [text];
   return { texts, source: "variable", origin };
@@ -120,8 +128,8 @@ async function fromFile({
 }
 
 /**
- * `--log` and `--join` both name the log, so the source with higher precedence wins. A subcommand that has no `--join`
- * flag treats that setting as `--log`.
+ * `--log` and `--join` both say where the market's log is kept. If they come from different sources, only the one with
+ * higher precedence is kept. A subcommand that has no `--join` flag treats that setting as `--log`.
  */
 function reconcileLogAndJoin(given: Map<string, RawSetting>, flags: Flags): void {
   const [log, join] = [given.get("log"), given.get("join")];
@@ -146,7 +154,8 @@ async function collectRawSettings(
   };
   fill([...names, "config"], (name) => fromVariable(name, environment));
   const file = given.get("config");
-  // `down --data DIR` must work even if the settings file is invalid.
+  // The settings file is read only if a setting is still missing, so that `down --data DIR` works even if the file is
+  // invalid.
   if (file !== undefined && names.some((name) => !given.has(name))) {
     const entries = await fromFile(file);
     fill(names, (name) => entries.get(name));
@@ -183,8 +192,8 @@ function effectiveSetting(
 }
 
 /**
- * Returns warnings about variables that look like misspelt settings. Other unknown variables are ignored, because shops
- * and Kubernetes set their own.
+ * Returns warnings about BAZAAR_ environment variables that look like misspelt settings. Other unknown variables are
+ * ignored, because shops and Kubernetes set their own.
  */
 export function misspeltVariableWarnings(environment: Environment): readonly string[] {
   const prefix = envVariableOf("");
@@ -207,7 +216,10 @@ export function misspeltVariableWarnings(environment: Environment): readonly str
 
 type Origin = Pick<SettingInForce, "name" | "source" | "origin">;
 
-/** Error messages name settings by their flags. Adds the origin of each such setting that came from a variable or a file. */
+/**
+ * For each flag that an error message mentions, adds a line such as "--port is set by BAZAAR_PORT." if the value came
+ * from an environment variable or the settings file.
+ */
 export function withSettingOrigins(failure: CommandFailure, settings: readonly Origin[]): CommandFailure {
   const { exitCode, message, advice } = failure;
   const named = new Set([message, ...advice].join(" ").match(/--[a-z][a-z-]*/g));
@@ -225,7 +237,8 @@ export async function resolveFlags(
   environment: NodeJS.ProcessEnv,
 ): Promise<ResolvedFlags> {
   const names = settingsTakenBy(run.subcommand);
-  // Most subcommands only call a running market, and their user may not be allowed to read the other secrets.
+  // Most subcommands only call a running market, and need only BAZAAR_TOKEN. Their user may lack permission to read the
+  // files of the other secrets.
   const needed = specOf(run.subcommand).settings === undefined ? ["BAZAAR_TOKEN"] : secretVariables;
   const secrets = await loadSecrets(names.length === 0 ? [] : needed, environment);
   const given = await collectRawSettings(run, environment);

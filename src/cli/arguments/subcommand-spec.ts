@@ -5,9 +5,12 @@ import type { Subcommand } from "../../lib/command-line/subcommand.ts";
 import type { ControlRequest } from "../../processes/supervisor/control/control.ts";
 
 export interface SubcommandSpec<Given extends Flags = Flags> extends Subcommand<Given> {
-  /** Run by other subcommands, not by people: left out of `--help`. */
+  /** Marks a subcommand that only Bazaar itself runs. `--help` does not list it. */
   readonly internal?: true;
-  /** Builds the request that is sent to the supervisor. A subcommand with a request has a `data` flag, and no program of its own. */
+  /**
+   * Builds the request that the subcommand sends to the supervisor. A subcommand that defines this method has a `data`
+   * flag, and needs no module with a `run` function.
+   */
   request?(operands: readonly string[], flags: FlagValues<Given>): ControlRequest;
 }
 
@@ -16,7 +19,7 @@ export interface SubcommandProgram {
   run(flags: never, operands: readonly string[], settings: readonly SettingInForce[]): Promise<ExitCode>;
 }
 
-/** Lets the compiler infer the types of the flags. */
+/** Returns the subcommand declaration unchanged. It exists so that the compiler infers the types of the flags. */
 export const subcommand = <Given extends Flags>(spec: SubcommandSpec<Given>): SubcommandSpec<Given> => spec;
 
 export const replicaCounts = ["1", "3", "5"] as const;

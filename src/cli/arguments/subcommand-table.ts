@@ -1,6 +1,7 @@
 /**
- * The table of all subcommands: their help texts and their flags. A subcommand either sends a request to the supervisor and prints its
- * reply, or has a program (lib/command-line/subcommand.ts). Features add subcommands, and flags of `up`.
+ * The table of all subcommands, with their help texts and flags. A subcommand either sends a request to the supervisor
+ * and prints the reply, or is implemented by a module with a `run` function (see lib/command-line/subcommand.ts).
+ * Features can add subcommands, and flags of `up`.
  */
 
 import { featureSubcommands } from "../../app/operation.ts";

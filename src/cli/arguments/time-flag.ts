@@ -2,7 +2,10 @@
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { dayMs, parseIsoTime } from "../../lib/iso-time.ts";
 
-/** A date without a time is interpreted in the local time zone. At the end of a period, it includes the entire day. */
+/**
+ * Converts a flag's date or time to an ISO timestamp. A date without a time is interpreted in the local time zone:
+ * `--from` means the start of that day, and `--to` and `--until` mean its end.
+ */
 export function parseTimeFlag(flag: "from" | "to" | "until", text: string): string {
   const exact = parseIsoTime(text);
   if (exact !== undefined) return new Date(exact).toISOString();
@@ -16,7 +19,8 @@ export function parseTimeFlag(flag: "from" | "to" | "until", text: string): stri
     throw usageFailure(
       `--${flag} must be a day such as 2027-03-01, or a time such as 2027-03-01T09:00, not ${text}.`,
     );
-  // A day has 23 to 25 hours, so its end is found from the middle of the next one.
+  // With daylight saving time, a day has 23 to 25 hours. To find its end, go to about noon of the next day, then back
+  // to midnight.
   if (isDay && flag !== "from") {
     start.setTime(start.getTime() + 1.5 * dayMs);
     start.setHours(0, 0, 0, 0);

@@ -15,7 +15,10 @@ const archive = { location: "/archive", lagMs: 900, isRestorable: true, fullCopy
 
 const acknowledged = { gaps: [{ fromMs: 0, toMs: 1 }], damaged: ["a"] };
 
-/** Builds a cluster status with a healthy archive, unless `changes` say otherwise. */
+/**
+ * Builds a cluster status in which every replica reports a healthy archive. `changes` overrides fields of single
+ * processes.
+ */
 const clusterOf: typeof plainCluster = (changes = {}, others = {}) => {
   const replicas = [1, 2, 3].map((id) => [`order-${id}`, { archive, ...changes[`order-${id}`] }]);
   return plainCluster({ ...changes, ...Object.fromEntries(replicas) }, others);
@@ -61,26 +64,26 @@ const healthy: DoctorFacts = {
   webhooks: [{ id: 4, status: "active" }],
 };
 
-test("a healthy market passes all applicable checks", () => {
+test("a healthy market passes all applicable checks of the doctor command", () => {
   const passed = ["processes", "access", "tls", "disks", "limits", "archive", "sales", "webhooks"];
   assert.deepEqual(diagnose(healthy), { findings: [], unchecked: [], passed });
 });
 
-test("a warning about a sale is a notice, which leaves the exit code unchanged", () => {
+test("doctor reports a warning about a sale's settings as a notice, the lowest severity", () => {
   const warning = { title: "The sale has hidden items", meaning: "Nobody sees them.", advice: "Show them." };
   assert.partialDeepStrictEqual(diagnose({ ...healthy, saleWarnings: [warning] }).findings, [
     { ...warning, topic: "sales", severity: "notice" },
   ]);
 });
 
-test("facts that only lead to suggestions may be missing without changing the exit code", () => {
+test("doctor's report is unchanged if it cannot read the access settings or the retired items", () => {
   assert.deepEqual(
     diagnose({ ...healthy, access: "no answer", retiredItems: "no answer" }),
     diagnose(healthy),
   );
 });
 
-test("each fault is found once, under its topic", () => {
+test("doctor reports each kind of fault exactly once, with the expected severity and topic", () => {
   const cases: readonly (readonly [Partial<DoctorFacts>, ...string[]])[] = [
     [{ access: { kind: "shop" } }, "notice access: Strangers can see your sales figures"],
     [{ retiredItems: [{ name: "Draft" }] }, "notice access: Strangers can see retired items"],
@@ -182,7 +185,7 @@ test("each fault is found once, under its topic", () => {
   }
 });
 
-test("doctor reports a group without a spare replica, and names the command to run", () => {
+test("with one of three replicas down, doctor warns that another failure stops the market, and gives the restart command", () => {
   const { findings } = diagnose({
     ...healthy,
     cluster: clusterOf({ "order-1": { life: "down", up: false } }),
@@ -194,7 +197,7 @@ test("doctor reports a group without a spare replica, and names the command to r
   assert.equal(findings[0]?.advice, "Start it. Run `bazaar start order-1`.");
 });
 
-test("a check does not pass if its facts could not be gathered", () => {
+test("doctor lists a topic as unchecked, rather than passed, if it could not fetch the metrics, API keys or webhooks", () => {
   const { findings, unchecked, passed } = diagnose({ ...healthy, metrics: [], keys: "No.", webhooks: "No." });
   assert.deepEqual(
     unchecked.map(({ topic }) => topic),
@@ -203,7 +206,7 @@ test("a check does not pass if its facts could not be gathered", () => {
   assert.deepEqual([findings, passed], [[], ["processes", "disks", "archive", "sales"]]);
 });
 
-test("the disk check does not pass while one host's disk is unmeasured", () => {
+test("doctor lists disks as unchecked while the free space of any host is unknown", () => {
   for (const facts of [frontendWith({ host: "c" }), frontendWith({}, { silentHosts: ["c"] })])
     assert.deepEqual(diagnose({ ...healthy, ...facts }).unchecked, [
       { topic: "disks", reason: "The free space of the host c is unknown." },

@@ -1,6 +1,7 @@
 /**
- * The checks of `doctor`, as pure functions over gathered facts. Besides the problems in the cluster status, they report risks
- * that would matter only during a sale. A check with a matching alert in docs/alerts.yml uses that alert's threshold.
+ * The checks of the `doctor` subcommand, as pure functions of the data that it has gathered (`DoctorFacts`). They
+ * report the current problems in the cluster status, and also risks that would matter only during a sale. A check with
+ * a matching alert in docs/alerts.yml uses that alert's threshold.
  */
 import { type DurationCounts, durationBounds } from "../../lib/duration-histogram.ts";
 import { isDiskSpaceLow } from "../../processes/supervisor/data-directory/disk-usage.ts";
@@ -29,7 +30,10 @@ export interface DoctorFacts {
   readonly isArchiveBesideData?: boolean;
   /** The API keys, or an error message if they could not be listed. */
   readonly keys: readonly { readonly status: string; readonly scopes: readonly string[] }[] | string;
-  /** This field and the next only lead to suggestions, so no topic is reported as unchecked if they are missing. */
+  /**
+   * `access` and `retiredItems` only lead to suggestions. If they could not be fetched, `doctor` does not report a
+   * topic as unchecked.
+   */
   readonly access: { readonly kind: string; readonly hideSalesFigures?: boolean } | string;
   readonly retiredItems: readonly { readonly name: string; readonly hidden?: boolean }[] | string;
   /** Warnings about the settings of sales. A market reports none until it has adopted rules version 10. */
@@ -43,7 +47,7 @@ export interface DoctorFacts {
 export interface DoctorReport {
   /** The findings, sorted with the most important first. */
   readonly findings: readonly (Required<Omit<Problem, "remedy">> & { readonly advice?: string })[];
-  /** The topics whose facts are incomplete. */
+  /** The topics that `doctor` could not check, because it could not gather the data for them. */
   readonly unchecked: readonly { readonly topic: Topic; readonly reason: string }[];
   readonly passed: readonly Topic[];
 }
@@ -54,16 +58,16 @@ const daySeconds = 24 * 3_600;
 
 const thresholds = {
   certificateSeconds: 7 * daySeconds,
-  /** This is half of the connections that a front-end can serve. */
+  /** Warn if a front-end can serve fewer connections than this, which is half of the normal maximum. */
   connections: 10_000,
-  /** The limit for the 99th percentile of write latency. It is checked only after at least `writes` writes. */
+  /** Warn if the 99th percentile of log write latency exceeds this. Checked only after at least `writes` writes. */
   writeSeconds: 0.1,
   writes: 1_000,
   webhookLagSeconds: 600,
   purchaseCounts: 950_000,
 } as const;
 
-/** The samples of a metric, each with the name of its process and a text for its host. */
+/** Returns all samples of a metric, each with the name of its process and a description of its host for messages. */
 function samplesOf({ cluster, metrics }: DoctorFacts, name: string) {
   return metrics.flatMap(({ process, samples }) => {
     const host = hostText(cluster.processes.find((row) => row.name === process) ?? {});
@@ -78,7 +82,10 @@ const gaugesOf = (facts: DoctorFacts, name: string) =>
     typeof value === "number" ? [{ ...sample, value }] : [],
   );
 
-/** Checks whether the market can survive a failure. A total outage is already reported by the cluster status. */
+/**
+ * Reports a market that would stop if one more replica failed. A market that has stopped already is reported by
+ * `problemsOf`.
+ */
 const checkRedundancy: Check = ({ cluster }) => {
   if (quorumStatusOf(cluster).spare !== 0) return [];
   if (cluster.standalone) {
@@ -164,7 +171,10 @@ const checkVisibleRetiredItems: Check = ({ access, retiredItems }) => {
   ];
 };
 
-/** These are notices, because the settings may be intended, and scripts rely on the exit code. */
+/**
+ * Reports questionable sale settings. They are only notices, which do not change the exit code: the settings may be
+ * intended, and scripts rely on the exit code.
+ */
 const checkSaleSettings: Check = ({ saleWarnings }) =>
   (typeof saleWarnings === "string" ? [] : saleWarnings).map(({ title, meaning, advice }) => ({
     topic: "sales",
@@ -295,7 +305,7 @@ const checkPurchaseCounts: Check = (facts) =>
       remedy: { advice: "Retire the items of past sales, or remove their maxPerCustomer." },
     }));
 
-/** A webhook's URL is left out, because its path may be a secret. */
+/** Reports webhooks whose deliveries fail. The report omits the webhook's URL, because its path may be a secret. */
 const checkFailingWebhooks: Check = ({ webhooks }) =>
   (typeof webhooks === "string" ? [] : webhooks)
     .filter(({ status }) => status !== "active")
@@ -398,7 +408,8 @@ export function diagnose(facts: DoctorFacts): DoctorReport {
   const findings = [...distinct.values()].sort(bySeverity).map(asFinding);
   const unchecked = uncheckedTopics(facts);
   const named = new Set([...findings, ...unchecked].map(({ topic }) => topic));
-  // The archive check does not pass while the archive gets no full copy, even if the cause lies elsewhere.
+  // If any replica reports an archive problem, such as a failing full copy, "archive" is not listed as passed, even if
+  // the cause is reported under another topic.
   if (facts.cluster.processes.some(({ archive }) => archive?.problem !== undefined)) named.add("archive");
   return {
     findings,

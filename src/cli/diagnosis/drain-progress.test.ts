@@ -7,7 +7,7 @@ const idle = { "frontend-1": { requests: 0 } };
 const alone = { drain: { forMs: 0, hasSuccessor: false } };
 const withSuccessor = { drain: { forMs: 0, hasSuccessor: true } };
 
-test("a host is drained when no request is in progress, and another host leads if one can", () => {
+test("a host is drained once its front-ends have no requests in progress and, if possible, another host has become the leader", () => {
   for (const [cluster, pending] of [
     [clusterOf(idle, alone), []],
     [clusterOf(idle, { ...alone, leader: null }), []],

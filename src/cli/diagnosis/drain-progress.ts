@@ -1,10 +1,16 @@
-/** Determines from a draining host's status what the host still waits for. This module is pure. */
+/**
+ * Determines what a draining host still waits for before it can be stopped, from its cluster status. This module does
+ * no I/O.
+ */
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { count } from "../../protocol/process-events.ts";
 
 type Row = ClusterStatus["processes"][number];
 
-/** A host that has just started takes a few status messages to announce that it can lead. */
+/**
+ * How long a drain waits for another host to announce that it can become the leader. A host that has just started needs
+ * a few status messages to do so.
+ */
 const successorDiscoveryMs = 5_000;
 
 function pendingRequestsOf({ name, silent, requests }: Row): readonly string[] {

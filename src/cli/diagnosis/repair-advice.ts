@@ -1,4 +1,7 @@
-/** The commands that `check` and `status` print for damage that a running market cannot repair by itself. */
+/**
+ * Builds the repair instructions that `check` and `status` print for damage that a running market cannot repair by
+ * itself.
+ */
 import { join, resolve } from "node:path";
 import { shellWord } from "../../lib/shell-word.ts";
 import { repairRefusal, repairReplicasMin } from "../../processes/supervisor/requests/store-repair.ts";

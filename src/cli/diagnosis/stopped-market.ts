@@ -9,7 +9,10 @@ import { damageFoundEarlier } from "../../storage/sqlite/file/damage.ts";
 import { lostDatabaseAdvice } from "../startup/database-guard.ts";
 import { wasStandalone } from "../startup/standalone-marker.ts";
 
-/** Describes any known damage, and how to start the market again; `undefined` if the directory has no market. */
+/**
+ * Returns a message that describes any known damage to a stopped market, and how to start it again. Returns `undefined`
+ * if the directory has no market.
+ */
 export async function stoppedMarketAdvice(directory: string): Promise<string | undefined> {
   const data = resolve(directory);
   if (!containsCluster(data)) return undefined;

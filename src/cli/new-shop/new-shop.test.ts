@@ -29,13 +29,13 @@ test("init asks again after an invalid answer, and takes the default for an empt
   assert.match(prompts[2] ?? "", /"euro" is not a current ISO 4217 code/);
 });
 
-test("without a terminal, init guesses no currency, and refuses invalid flags", async () => {
+test("without a terminal, init requires --currency, and refuses an invalid currency or an empty name", async () => {
   await assert.rejects(collectShopChoices(noFlags, "shop"), /needs --currency/);
   await assert.rejects(collectShopChoices({ ...noFlags, currency: "€" }, "shop"), /--currency "€" is not/);
   await assert.rejects(collectShopChoices({ ...noFlags, name: " " }, "shop"), /--name " " is empty/);
 });
 
-test("items that are added to the market file get its defaults, unless they opt out", (t) => {
+test("items added to the market.json that init wrote inherit its itemDefaults, unless they override them", (t) => {
   const directory = directoryFor(t);
   writeShop(directory, label);
   const items = [
@@ -72,7 +72,7 @@ test("init overwrites no file, and leaves no partial shop after a failure", (t) 
   assert.equal(readFileSync(join(directory, "bazaar.json"), "utf8"), "mine");
 });
 
-test("only the shop's own data directory gets the warning about ignored settings", (t) => {
+test("the warning about a start without --config appears only for the data directory of a shop that init prepared", (t) => {
   const directory = directoryFor(t);
   assert.equal(unusedSettingsWarning(join(directory, "data")), undefined);
   writeShop(directory, label);

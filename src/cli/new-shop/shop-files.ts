@@ -1,4 +1,7 @@
-/** Writes the files with which `init` prepares a shop. Their settings choose the safe option wherever `up` defaults to another. */
+/**
+ * Writes the files of a new shop for `init`. The generated settings choose the safe option wherever the default of `up`
+ * is less safe.
+ */
 
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -51,7 +54,10 @@ export function requireNoShop(directory: string): void {
   );
 }
 
-/** Writes all files, or throws `CommandFailure` and leaves none. An existing `.gitignore` is kept. */
+/**
+ * Writes all files of a new shop. On failure, removes those already written and throws `CommandFailure`. An existing
+ * `.gitignore` is kept.
+ */
 export function writeShop(directory: string, choices: ShopChoices): { readonly keptGitignore: boolean } {
   const keptGitignore = existsSync(join(directory, ".gitignore"));
   const files = {
@@ -67,7 +73,7 @@ export function writeShop(directory: string, choices: ShopChoices): { readonly k
       writeFileSync(join(directory, name), text, { flag: "wx", flush: true });
     }
   } catch (error) {
-    // If the last file already existed, this command did not create it and must not delete it.
+    // EEXIST means that the file being written existed before. `init` did not create it, and must not delete it.
     if (systemCode(error) === "EEXIST") createdFiles.pop();
     for (const path of createdFiles.map((name) => join(directory, name)).filter(existsSync)) rmSync(path);
     throw usageFailure(
@@ -78,7 +84,10 @@ export function writeShop(directory: string, choices: ShopChoices): { readonly k
   return { keptGitignore };
 }
 
-/** For a start without `--config`: a warning if this data directory belongs to a shop that `init` has prepared. */
+/**
+ * Called when `up` runs without `--config`. If the data directory belongs to a shop that `init` prepared, returns a
+ * warning that the shop's settings are ignored.
+ */
 export function unusedSettingsWarning(data: string): string | undefined {
   const path = join(dirname(data), shopPaths.settings);
   if (basename(data) !== shopPaths.data || !existsSync(path)) return undefined;

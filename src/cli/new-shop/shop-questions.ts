@@ -1,4 +1,6 @@
-/** What `init` must know about a shop. Each answer comes from its flag, from a question, or from its default. */
+/**
+ * Collects what `init` must know about a new shop. Each answer comes from a flag, an interactive prompt, or a default.
+ */
 
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteForMessage } from "../../lib/command-line/flags.ts";
@@ -49,7 +51,10 @@ async function resolveAnswer(
   }
 }
 
-/** Repeats a question until its answer is valid. Throws `CommandFailure` for an invalid flag. */
+/**
+ * Collects the shop's name, currency and shipping choice. Repeats each prompt until its answer is valid. Throws
+ * `CommandFailure` for an invalid flag.
+ */
 export async function collectShopChoices(
   flags: FlagsOf<"init">,
   defaultName: string,

@@ -27,13 +27,13 @@ test("an idle market prints no events, although it commits a tick every second",
   assert.deepEqual(shown(ticks, 9_000), []);
 });
 
-test("a market-wide warning is shown once, and a process warning once per process", () => {
+test("a market-wide warning from two processes is shown once, but a warning about one process is shown for each process", () => {
   const both = (event: Event) => shown([at(0, "frontend-1", event), at(1, "frontend-11", event)]);
   assert.equal(both({ kind: "warning", message: "The market is open.", isShared: true }).length, 1);
   assert.equal(both({ kind: "warning", message: "refuses connections" }).length, 2);
 });
 
-test("an order is shown at once, for the first replica that commits it", () => {
+test("an order's commit is shown immediately and only once, for the first replica that reports it", () => {
   const events = [
     at(1_000, "order-2", committed(11, 6)),
     at(1_001, "order-1", committed(11, 6)),
@@ -42,7 +42,7 @@ test("an order is shown at once, for the first replica that commits it", () => {
   assert.deepEqual(shown(events, 9_000), ["order-2     committed 1 order in entry 11"]);
 });
 
-test("a busy log is shown as one line per second that counts every order", () => {
+test("under load, commits are combined into one line per second, and the lines' order counts add up to the total", () => {
   const busy = Array.from({ length: 31 }, (_, i) => at(1_000 + i * 100, "order-1", committed(11 + i, 6 + i)));
   assert.deepEqual(shown(busy), [
     "order-1     committed 1 order in entry 11",
@@ -52,7 +52,7 @@ test("a busy log is shown as one line per second that counts every order", () =>
   ]);
 });
 
-test("cache invalidations are combined too, and shown without waiting for another event", () => {
+test("frequent cache invalidations are combined into one line, which appears after a second even if no other event follows", () => {
   const invalidated: Event = { kind: "items-invalidated", entries: 3, holders: 2 };
   const events = [1_000, 1_100, 1_200].map((ms) => at(ms, "order-1", invalidated));
   assert.deepEqual(shown(events, 2_000), [
@@ -61,12 +61,12 @@ test("cache invalidations are combined too, and shown without waiting for anothe
   ]);
 });
 
-test("invalidations without a front-end that holds a lease are not shown", () => {
+test("cache invalidations are not shown if no front-end holds a cache lease", () => {
   const idle: Event = { kind: "items-invalidated", entries: 3, holders: 0 };
   assert.deepEqual(shown([at(1_000, "order-1", idle)], 2_000), []);
 });
 
-test("the summaries of a killed process are shown before the kill", () => {
+test("pending summary lines of a process are printed before the line that reports that it was killed", () => {
   const invalidated: Event = { kind: "items-invalidated", entries: 3, holders: 2 };
   const events = [
     at(1_000, "order-1", invalidated),
@@ -96,7 +96,7 @@ test("simultaneous losses of connections to one process are combined in one line
   );
 });
 
-test("a replica that knows no leader says so once until it has one again", () => {
+test('"knows no leader" is shown once for a replica, and again only after it has had a leader in between', () => {
   const follower = (term: number, leader: number | null): Event => ({
     kind: "state-changed",
     state: "follower",
@@ -114,7 +114,7 @@ test("a replica that knows no leader says so once until it has one again", () =>
 const happened = (ms: number): TimelineEvent => at(ms, "order-1", { kind: "disk-full" });
 const times = (events: readonly TimelineEvent[]): readonly number[] => events.map((event) => event.at);
 
-test("an earlier event that arrives a little later is shown first", () => {
+test("the event sorter orders events by their timestamps, even if an earlier event arrives slightly later", () => {
   const order = new EventSorter();
   order.add(happened(5.2), 10);
   order.add(happened(5.1), 30);
@@ -122,7 +122,7 @@ test("an earlier event that arrives a little later is shown first", () => {
   assert.deepEqual(times(order.take(110)), [5.1, 5.2]);
 });
 
-test("recent events are held back, and all are returned at the end", () => {
+test("the event sorter holds back recently arrived events, and takeAll returns all that remain", () => {
   const order = new EventSorter();
   order.add(happened(1), 0);
   order.add(happened(90), 90);
@@ -132,7 +132,7 @@ test("recent events are held back, and all are returned at the end", () => {
   assert.deepEqual(times(order.takeAll()), []);
 });
 
-test("an event of a newer version has no topic, so that watch leaves it out", () => {
+test("an unknown event kind from a newer Bazaar version has no topic, so `watch` skips it", () => {
   assert.equal(topicOf({ kind: "entries-committed" }), "replication");
   assert.equal(topicOf({ kind: "an-event-of-a-later-version" }), undefined);
 });

@@ -1,10 +1,16 @@
-/** Sorts and combines the events of several processes for display. Pure: the clock is an argument. */
+/**
+ * Sorts and combines the events of several processes for display. This module reads no clock: callers pass the current
+ * time.
+ */
 
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { WarningDeduplicator } from "./warning-deduplicator.ts";
 
-/** Events take one or two milliseconds to arrive on an idle machine, and some tens on a busy one. */
+/**
+ * How long each event is held back so that earlier ones can still arrive. Delivery takes 1 to 2 ms on an idle machine,
+ * and tens of milliseconds on a busy one.
+ */
 const sortDelayMs = 100;
 
 interface BufferedEvent {
@@ -13,8 +19,8 @@ interface BufferedEvent {
 }
 
 /**
- * Sorts events by time. They arrive over different channels and may overtake each other, so each is held back briefly
- * in case an earlier one is still on its way. A watcher then sees a vote before the leadership that it decided.
+ * Sorts events by time. Events arrive over different channels and may overtake each other, so each is held back briefly
+ * in case an earlier one is still on its way. The user then sees, for example, a vote before the election's result.
  */
 export class EventSorter {
   #buffered: BufferedEvent[] = [];
@@ -23,7 +29,10 @@ export class EventSorter {
     this.#buffered.push({ event, arrivedMs: nowMs });
   }
 
-  /** Removes and returns the events whose delay has passed, together with all earlier events, sorted by time. */
+  /**
+   * Removes and returns the events that have been buffered for `sortDelayMs`, and all events with earlier timestamps,
+   * sorted by time.
+   */
   take(nowMs: number): readonly TimelineEvent[] {
     let newest = Number.NEGATIVE_INFINITY;
     for (const { event, arrivedMs } of this.#buffered) {
@@ -49,7 +58,7 @@ type EventOf<Kind extends Event["kind"]> = TimelineEvent & {
   readonly event: Extract<Event, { readonly kind: Kind }>;
 };
 
-/** The last committed entry, and the number of orders up to it. */
+/** The index of the last committed log entry, and the total number of orders up to that entry. */
 export interface CommitProgress {
   readonly entry: number;
   readonly orders: number;
@@ -63,7 +72,7 @@ export function progressOf({ processes = [] }: Partial<ClusterStatus> = {}): Com
   };
 }
 
-/** One event, or several of one kind combined. */
+/** One line of output: a single event, or several events of the same kind combined. */
 export interface Summary extends TimelineEvent {
   /** The number of orders in the committed entries. */
   readonly orders?: number;
@@ -88,12 +97,15 @@ export class EventSummary {
   readonly #warnings = new WarningDeduplicator();
   #shownAt = 0;
 
-  /** `committed` is the progress before the first event. */
+  /** `committed` is the last committed entry and the order count at the time when watching begins. */
   constructor(committed: CommitProgress) {
     this.#committed = committed;
   }
 
-  /** Call this often, even without events, because postponed summaries may be due. `events` are sorted by time. */
+  /**
+   * Takes new events, sorted by time, and returns the lines to print now. Call it often, even without events, because a
+   * postponed summary may have become due.
+   */
   show(events: readonly TimelineEvent[], nowMs: number): readonly Summary[] {
     const shown: Summary[] = [];
     for (const given of events) {
@@ -132,7 +144,10 @@ export class EventSummary {
     return shown;
   }
 
-  /** Without a leader, a follower enters one new term after the other: only the first of these events is shown. */
+  /**
+   * Filters out repeated "knows no leader" events. A follower without a leader enters one new term after another, and
+   * only the first such event is shown.
+   */
   #shouldShow({ process, event }: TimelineEvent): boolean {
     if (event.kind !== "state-changed") return true;
     if (event.leader !== null) this.#leaderless.delete(process);
@@ -150,7 +165,8 @@ export class EventSummary {
     const before = this.#committed;
     const { to, orders } = newest.event;
     this.#committed = { entry: to, orders: Math.max(orders, before.orders) };
-    // An idle market commits only its ticks: there is nothing to show.
+    // These entries contain no new order, so nothing is shown. An idle market commits only its once-a-second clock
+    // ticks.
     if (orders <= before.orders) return [];
     this.#commitsShownMs = nowMs;
     const event = { ...newest.event, from: before.entry + 1 };

@@ -15,7 +15,7 @@ export const topicOf = (event: { readonly kind: string }): string | undefined =>
 /** An event as text, without its process and time. */
 const eventText = (event: Event): string => descriptionOf(event).text(event);
 
-/** Returns the process name and the text for a summary's line. */
+/** Returns the process name and the message to print for an event, or for several combined events. */
 function lineOf({ process, event, orders, by = [] }: Summary): readonly [string, string] {
   if (event.kind === "entries-committed" && orders !== undefined)
     return [process, `committed ${count(orders, "order")} in ${entryRange(event)}`];
@@ -26,7 +26,9 @@ function lineOf({ process, event, orders, by = [] }: Summary): readonly [string,
   return [process, eventText(event)];
 }
 
-/** The parts of a line, for the timeline of the console. */
+/**
+ * Returns an event's time, process, topic, tone and text as separate fields, for the timeline in the browser console.
+ */
 export function eventParts(summary: Summary) {
   const { at, event } = summary;
   const { topic, tone } = descriptionOf(event);

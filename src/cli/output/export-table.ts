@@ -1,4 +1,6 @@
-/** `export items|orders|movements`: prints a whole table of the running market. */
+/**
+ * Implements `export items|orders|movements`, which prints all items, orders or stock movements of the running market.
+ */
 
 import { once } from "node:events";
 import {

@@ -1,13 +1,17 @@
 /**
- * Writes lines to a file descriptor in the background. `process.stdout` would block the supervisor while a terminal or a
- * file's disk is slow, and would buffer without limit while a pipe is slow. Here, lines that do not fit are dropped and counted.
+ * Writes lines to a file descriptor in the background. `process.stdout` would block the supervisor while the terminal
+ * or disk is slow, and would buffer without limit while a pipe is slow. This queue is bounded instead: lines that do
+ * not fit are dropped and counted.
  */
 import { write } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { systemCode } from "../../lib/failure.ts";
 
-/** The maximum number of queued bytes. Request lines have a lower limit, which leaves room for the rarer events. */
+/**
+ * The maximum number of queued bytes, by kind of line. Access log lines (`request`) have the lower limit, so that room
+ * remains for the rarer event lines.
+ */
 const queuedBytesMax = { request: 4 * 1024 * 1024, event: 5 * 1024 * 1024 } as const;
 /** A full pipe gives no signal when it has room again, so writes are retried with exponential backoff. */
 const retryMs = { first: 1, max: 64 } as const;
@@ -40,19 +44,22 @@ export class OutputQueue {
   #writing: Promise<void> | undefined;
   #dropped = 0;
   #reported = 0;
-  /** A write has failed in the middle of a line. */
+  /** Whether a failed write left an unfinished line in the output. The next write then starts with a newline. */
   #hasPartialLine = false;
 
   constructor(target: OutputTarget) {
     this.#target = target;
   }
 
-  /** Lines that were dropped since the start. */
+  /** The total number of lines dropped so far. */
   get dropped(): number {
     return this.#dropped;
   }
 
-  /** Queues `lines`, which must end with a newline. `droppedBefore` counts the lines that their sender had to drop. */
+  /**
+   * Queues `lines`, which must end with a newline. `droppedBefore` is the number of lines that the sending process has
+   * dropped itself, which is added to the total.
+   */
   add(kind: keyof typeof queuedBytesMax, lines: string, droppedBefore = 0): void {
     const bytes = Buffer.from(lines);
     this.#dropped += droppedBefore;
@@ -64,7 +71,7 @@ export class OutputQueue {
     }
   }
 
-  /** Resolves when nothing waits to be written. */
+  /** Resolves when the queue is empty and no write is in progress. */
   async written(): Promise<void> {
     await this.#writing;
   }
@@ -84,7 +91,7 @@ export class OutputQueue {
     this.#writing = undefined;
   }
 
-  /** Returns the number of lines that could not be written. */
+  /** Writes `lines`, retrying while the pipe is full. Returns the number of lines that could not be written. */
   async #write(lines: Buffer): Promise<number> {
     let rest = lines;
     for (let pauseMs: number = retryMs.first; rest.length > 0; ) {

@@ -18,7 +18,7 @@ const received: Reported = [0, "frontend-1", { kind: "request-received", request
 const sent: Reported = [1, "frontend-1", { kind: "command-sent", request, to: "order-3", isRepeated: false }];
 const answer = { kind: "request-answered", request, route: "POST /orders", status: 200 } as const;
 
-test("a trace shows its steps in time order, its entry's invalidations, and the reason for a delay", () => {
+test("a request's trace lists its steps in time order, the cache invalidations that it caused, and the likely reason for a delay", () => {
   const traces = tracesOf(
     [
       300,
@@ -54,7 +54,7 @@ test("a trace shows its steps in time order, its entry's invalidations, and the 
   );
 });
 
-test("a read is not shown before an earlier order that still waits for late acknowledgements", () => {
+test("traces are printed in the order of the answers, even if an earlier write's trace still waits for late replica acknowledgements", () => {
   const read = "frontend-1#2";
   const traces = tracesOf(
     received,
@@ -70,7 +70,7 @@ test("a read is not shown before an earlier order that still waits for late ackn
   );
 });
 
-test("a trace ends when its front-end exits, and a trace without its first step is not shown", () => {
+test("an unanswered request's trace is printed when its front-end exits, and a trace without a request-received step is dropped", () => {
   const traces = tracesOf(
     received,
     sent,

@@ -1,12 +1,15 @@
-/** Assembles the steps that the processes report into one trace for each request. Pure: the clock is an argument. */
+/**
+ * Assembles the steps that the processes report into one trace for each request. This module reads no clock: callers
+ * pass the current time.
+ */
 import { isRequestEvent } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 
 /** After a write is answered, its trace waits this long for steps from replicas that were not part of the majority. */
 const lateStepsWaitMs = 100;
 /**
- * A request that is still unanswered after this time is shown without its answer. A long poll of the change feed may
- * take a minute.
+ * If a request is still unanswered after this time, its trace is printed without the answer. The timeout is this long
+ * because a long poll of the change feed may take a minute.
  */
 const unansweredTimeoutMs = 90_000;
 const recentEventsMax = 1_000;
@@ -15,7 +18,7 @@ export interface RequestTrace {
   readonly request: string;
   /** The request's steps, sorted by time. The first is `request-received`. */
   readonly steps: readonly TimelineEvent[];
-  /** What else happened in the market meanwhile, such as an election. */
+  /** Other events in the market while the request was in progress, such as an election. */
   readonly events: readonly TimelineEvent[];
 }
 
@@ -29,7 +32,7 @@ export function ofKind<Kind extends Event["kind"]>(
   return events.filter((each): each is EventOfKind<Kind> => kinds.some((kind) => kind === each.event.kind));
 }
 
-/** Whether the event is shown only as a step of a trace. */
+/** Whether the event is printed only inside a request's trace, rather than on a line of its own. */
 export const isTraceStep = ({ event }: TimelineEvent): boolean =>
   isRequestEvent(event) && ("request" in event || "position" in event);
 
@@ -54,7 +57,10 @@ export class RequestTraces {
     for (const [request, open] of this.#open) if (request.startsWith(`${process}#`)) open.dueMs = nowMs;
   }
 
-  /** Removes and returns the complete traces, in the order of their answers. Traces without their first step are omitted. */
+  /**
+   * Removes and returns the finished traces, in the order in which their requests were answered. A trace without its
+   * `request-received` step is dropped.
+   */
   take(nowMs: number): readonly RequestTrace[] {
     const answeredAt = (steps: readonly TimelineEvent[]): number =>
       ofKind(steps, "request-answered")[0]?.at ?? 0;
@@ -63,7 +69,8 @@ export class RequestTraces {
     for (const [request, { steps, dueMs }] of ended.sort(
       ([, a], [, b]) => answeredAt(a.steps) - answeredAt(b.steps),
     )) {
-      // Keep the order of answers, so that a read is not shown before a purchase whose effect it saw.
+      // Stop at the first trace that is not due yet. Traces must stay in the order of their answers, so that a read is
+      // not shown before a purchase whose effect it saw.
       if (dueMs > nowMs) break;
       this.#open.delete(request);
       const [received] = ofKind(steps, "request-received");

@@ -1,4 +1,4 @@
-/** The output of `status`. */
+/** Tests the text that the `status` subcommand prints. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { latestRules } from "../../app/schema.ts";
@@ -53,7 +53,7 @@ test("status shows each host's disk, and advises when one is nearly full or fill
   ]);
 });
 
-test("status shows the access in force, and each warning once", () => {
+test("status shows the market's access mode, and prints a warning once even if several front-ends report it", () => {
   const open = { access: "open", warnings: ["Anybody can order."] };
   const below = (...rows: Row[]): string | undefined => text(...rows).split("\n\n")[2];
   const first = row("frontend", 1, open);
@@ -66,7 +66,7 @@ test("status shows the access in force, and each warning once", () => {
   assert.match(below(first, closed) ?? "", /^access: open or shop, depending on the front-end$/m);
 });
 
-test("status lists the processes that keep the market from adopting new rules", () => {
+test("status lists the processes that must be upgraded before the market adopts the new rules version", () => {
   const knownRules = latestRules;
   const leader = row("order", 1, { state: "leader", rules: 1, knownRules });
   const known = [leader, row("catalog", 2, { knownRules })];
@@ -86,7 +86,7 @@ test("status lists the processes that keep the market from adopting new rules", 
   assert.doesNotMatch(text({ ...leader, rules: latestRules }, row("frontend", 5, {})), /rules/);
 });
 
-test("cut and slow links are listed below the table, a cut in both directions once", () => {
+test("status lists cut and slowed network links below the process table, and a two-way cut takes one line", () => {
   const cuts = [
     { from: "order-1", to: "order-2" },
     { from: "order-3", to: "order-1" },
@@ -107,7 +107,7 @@ test("cut and slow links are listed below the table, a cut in both directions on
   ]);
 });
 
-test("a hung disk is listed with its effect on orders", () => {
+test("status reports a replica's hung disk, and says whether orders wait or the other replicas continue", () => {
   const said = text(
     row("order", 1, { state: "leader", diskHangsMs: 12_900 }),
     row("order", 2, { state: "follower", diskHangsMs: 1_000 }),
@@ -119,7 +119,7 @@ test("a hung disk is listed with its effect on orders", () => {
   );
 });
 
-test("recovering replicas and full disks are listed below the table", () => {
+test("status lists recovering replicas and full disks below the process table", () => {
   const said = text(
     row("order", 1, { state: "leader", diskFull: true }),
     row("order", 2, { state: "recovering", recovering: "waits for order-3 to answer" }),

@@ -31,7 +31,7 @@ function stateOf(row: ProcessRow, leader: string | null): string {
   return row.state ?? "ready";
 }
 
-/** The share of cacheable reads that the cache answered. */
+/** Formats the percentage of a front-end's cacheable reads that its cache answered, such as "99% hits". */
 function hitRate({ cache }: ProcessRow): string | undefined {
   const lookups = (cache?.hits ?? 0) + (cache?.misses ?? 0);
   if (cache === undefined || lookups === 0) return undefined;
@@ -77,7 +77,7 @@ function processTable({ processes, leader }: ClusterStatus): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** Problems of a process, as lines below the table. */
+/** Returns one line for each problem of a process, to print below the process table. */
 function processNotes(row: ProcessRow, cluster: ClusterStatus): readonly string[] {
   const { name, host, failure, state, recovering, inDoubt, diskFull, diskHangsMs } = row;
   const lines: string[] = [];
@@ -104,7 +104,10 @@ function processNotes(row: ProcessRow, cluster: ClusterStatus): readonly string[
   return lines;
 }
 
-/** Which processes must be upgraded before the market adopts the newest rules; empty if it has adopted them. */
+/**
+ * Returns a line that lists the processes that must be upgraded before the market adopts the newest rules version.
+ * Returns an empty string if the market has adopted it.
+ */
 export function pendingUpgradeNote({ processes, leader }: ClusterStatus): string {
   const rules = processes.find(({ name }) => name === leader)?.rules;
   if (rules === undefined || rules >= latestRules) return "";
@@ -116,7 +119,7 @@ export function pendingUpgradeNote({ processes, leader }: ClusterStatus): string
   return `the market still uses rules ${rules}; it adopts rules ${latestRules} ${when}\n`;
 }
 
-/** The links that were cut or slowed on purpose, one line each; a cut in both directions is one line. */
+/** Returns one line for each network link that `cut` or `slow` has changed. A cut in both directions takes one line. */
 function linkNotes({ cuts, slows }: LinkRules): readonly string[] {
   const cutLines = distinctCuts(cuts).map(({ from, to, isOneWay }) =>
     isOneWay
@@ -130,7 +133,10 @@ function linkNotes({ cuts, slows }: LinkRules): readonly string[] {
   return [...cutLines, ...slowLines];
 }
 
-/** Returns notes on problems of the hosts and the engine, which may be the cause of all other problems. */
+/**
+ * Returns lines about problems of the hosts and of the external log engine, which may be the cause of all other
+ * problems.
+ */
 function hostNotes({ silentHosts = [], clockOffsets = [], ...cluster }: ClusterStatus): readonly string[] {
   return [
     ...engineProblems(cluster).map((words) => `requests to the engine that keeps the log fail: ${words}\n`),

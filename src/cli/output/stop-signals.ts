@@ -1,23 +1,26 @@
 /**
- * Stops a command on a signal. The first request stops it cleanly, a second one at once. One request may arrive as
- * several signals: under npm, Ctrl-C comes from the terminal and again from npm, and a service manager may send
- * SIGTERM and then SIGHUP to every process.
+ * Handles the signals that stop a running subcommand. The first stop request, such as Ctrl-C, shuts it down cleanly,
+ * and a second one ends it at once. One stop request may arrive as several signals: under npm, Ctrl-C comes from the
+ * terminal and again from npm, and a service manager may send SIGTERM and then SIGHUP to every process.
  */
 import { statSync } from "node:fs";
 import { systemCode } from "../../lib/failure.ts";
 
-/** Signals within this time after the first one belong to the same request. */
+/** Signals that arrive within this time after the first one count as the same stop request, not as a second Ctrl-C. */
 const duplicateSignalWindowMs = 1_000;
 const shellPollMs = 250;
 const directoryPollMs = 1_000;
 
-/** The exit code after a second request to stop: the one that shells use for SIGINT. */
+/** The exit code when the user forces a stop with a second Ctrl-C or signal. Shells use the same code for SIGINT. */
 export const forcedStopExitCode = 130;
 
 export interface StopHandlers {
   /** Called on the first request to stop. It should shut down cleanly. */
   stop(): void;
-  /** Called if the process is still stopping after `duplicateSignalWindowMs`, when another signal would kill it. */
+  /**
+   * Called if shutdown is still in progress after `duplicateSignalWindowMs`. From then on, another signal kills the
+   * process.
+   */
   onStillStopping?(): void;
   /** Called on the second request to stop. It should exit at once. */
   kill(): void;
@@ -42,8 +45,8 @@ export function onStopSignals(
 const closedOutputCodes: readonly unknown[] = ["EPIPE", "EIO"];
 
 /**
- * Stop when the terminal or pipe that reads the output is closed: nobody is left to press Ctrl-C. Any other write
- * error, such as a full disk under a log file, only loses the output.
+ * Calls `stop` when the terminal or pipe that reads the output is closed, because nobody is left to press Ctrl-C. Other
+ * write errors, such as a full disk under a log file, are ignored, and only lose output.
  */
 export function onOutputClosed(stop: () => void): void {
   for (const stream of [process.stdout, process.stderr]) {
@@ -54,7 +57,10 @@ export function onOutputClosed(stop: () => void): void {
   }
 }
 
-/** npx runs this program in a shell. A signal that ends npx ends the shell too, but not every shell forwards it. */
+/**
+ * Under npx, calls `stop` when the parent shell exits. npx runs this program in a shell. A signal that ends npx also
+ * ends that shell, but not every shell forwards the signal to this program.
+ */
 export function onShellExit(stop: () => void): void {
   if (process.env.npm_lifecycle_event !== "npx") return;
   const shell = process.ppid;
@@ -66,8 +72,8 @@ export function onShellExit(stop: () => void): void {
 }
 
 /**
- * `deleted` is called once, when the data directory of a running market is deleted or replaced by another one. The
- * processes keep their open files, so their writes succeed, but the data is lost when they end.
+ * Calls `deleted` once if the data directory of a running market is deleted or replaced. The market's processes would
+ * not notice: writes to their open files still succeed, but the data is lost when they exit.
  */
 export function onDirectoryDeleted(directory: string, deleted: () => void): void {
   const inode = (): number | undefined => statSync(directory, { throwIfNoEntry: false })?.ino;

@@ -1,4 +1,4 @@
-/** Formats the trace of a request for `watch --requests` and `demo`. Pure. */
+/** Formats the trace of a request for `watch --requests` and `demo`. This module does no I/O. */
 import { describeDelayCause, slowMs } from "../../ui/model/trace.ts";
 import { eventLine, eventParts, timeOfDay } from "./event-text.ts";
 import { ofKind, type RequestTrace } from "./request-traces.ts";
@@ -10,14 +10,18 @@ function responseOf({ steps }: RequestTrace) {
   return answer && { ...answer.event, tookMs: answer.at - (steps[0]?.at ?? 0) };
 }
 
-/** One line for each step after the request's arrival, with the time since then, and the reason for a delay. */
+/**
+ * Formats each step of a trace as a line, with the time since the request arrived. For a slow request, a last line
+ * gives the likely reason.
+ */
 export function stepLines(trace: RequestTrace, coloured: boolean): readonly string[] {
   const [received, ...steps] = trace.steps;
   const lines = steps.map((step) => {
     const sinceMs = step.at - (received?.at ?? 0);
     return eventLine(step, coloured, `${sinceMs.toFixed(1)} ms`.padStart(timeWidth));
   });
-  // A request without intermediate steps may have waited on purpose, as a long poll of the change feed does.
+  // A slow request without intermediate steps is not treated as delayed: it may have waited on purpose, as a long poll
+  // of the change feed does.
   const isDelayed = steps.length > 1 && (responseOf(trace)?.tookMs ?? 0) >= slowMs;
   const reason = isDelayed ? describeDelayCause(trace.events.map(eventParts)) : undefined;
   return reason === undefined ? lines : [...lines, `${" ".repeat(timeWidth)}  ${reason}`];

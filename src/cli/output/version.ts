@@ -10,7 +10,8 @@ export function versionText(): string {
 
 /** Returns the version and, in a checkout, the commit, so that measurements can be traced to the exact code. */
 export function exactVersion(): string {
-  // Without this check, git would name the commit of a project in which the package is installed.
+  // If Bazaar is installed as a package inside another project, git would report that project's commit. So require
+  // Bazaar's own .git.
   if (!existsSync(new URL(".git", programFolder))) return versionText();
   try {
     const words = ["describe", "--always", "--dirty", "--exclude=*"];

@@ -1,6 +1,6 @@
 /**
- * Loads the roles of a standalone market. The computed URL keeps them out of the command line's bundle, which every
- * supervisor loads in full.
+ * Loads the front-end and order replica code for a standalone (single-process) market. The URL is computed at run time,
+ * so that the bundler leaves this code out of the CLI's bundle, which every supervisor loads in full.
  */
 import { programFolder } from "../../lib/module-url.ts";
 import { isInstalledPackage } from "../arguments/invocation.ts";

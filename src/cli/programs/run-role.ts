@@ -1,4 +1,7 @@
-/** Runs one process of the market: takes its configuration from the supervisor, and starts its role. */
+/**
+ * Runs one process of the market: receives its configuration from the supervisor, and starts it as a front-end, catalog
+ * or order replica.
+ */
 import { flushCompileCache } from "node:module";
 import { setFlagsFromString } from "node:v8";
 import { assert } from "../../lib/assert.ts";
@@ -13,18 +16,23 @@ import type { ProcessConfig, ProcessHost, RunningProcess } from "../../protocol/
 const compileCacheFlushDelayMs = 3_000;
 
 /**
- * These flags are set when the role has started. On the command line, like those in supervisor/children/layout.ts, they would make V8
- * reject the precompiled code of Node's own modules, in every thread. V8 reads both anew at each collection.
+ * V8 flags that are set at run time, after the process has started. If they were passed on the command line, like those
+ * in supervisor/children/layout.ts, V8 would reject the precompiled code of Node's own modules, in every thread.
+ * Setting them late works because V8 rereads both at each garbage collection.
  */
 const garbageCollectorFlags = [
-  // V8 would create orders and their answers in the old generation, because many survive one collection. But they die
-  // soon after, and only collections of the whole heap would free them.
+  // Without this flag, V8 would allocate order and reply objects directly in the old generation, because many survive
+  // one collection. But they die soon after, and only a full collection would free them there.
   "--no-allocation-site-pretenuring",
-  // Under a light load V8 would mark the whole heap whenever it has grown by 8 MB, up to several times a second.
+  // Without this flag, under a light load V8 would mark the whole heap whenever it has grown by 8 MB, up to several
+  // times a second.
   "--heap-growing-percent=100",
 ];
 
-/** Excludes the processes of the published teaching protocol, which have their own entry points. */
+/**
+ * The configuration of any process except those of `--log course`, the unsafe teaching protocol, which have their own
+ * entry points.
+ */
 type ProductionConfig = Exclude<ProcessConfig, CourseConfig>;
 type ConfigOf<Role> = Extract<ProductionConfig, { readonly role: Role }>;
 type Start<Role> = (config: ConfigOf<Role>, host: ProcessHost) => Promise<RunningProcess>;
@@ -33,7 +41,10 @@ export function runRole<Role extends ProductionConfig["role"]>(role: Role, start
   new SupervisedHost(roleStarter(role, start));
 }
 
-/** Adapts `start` to the configurations that a supervisor sends. */
+/**
+ * Wraps a role's `start` function for the supervisor. The wrapper checks that the configuration is for this role,
+ * starts the process, and then tunes V8.
+ */
 export function roleStarter<Role extends ProductionConfig["role"]>(
   role: Role,
   start: Start<Role>,

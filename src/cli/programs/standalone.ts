@@ -1,4 +1,4 @@
-/** The roles of a standalone market, which `up` loads into its own process. */
+/** Starts the front-end and the order replica of a standalone market inside the process of `up`. */
 import { linkInMemory } from "../../lib/net/memory-link.ts";
 import { startFrontend } from "../../processes/frontend/main.ts";
 import { startOrderReplica } from "../../processes/replica/main.ts";

@@ -30,7 +30,7 @@ export class ArchivedShop {
   readonly state: ReplayedMarket;
   /** The output of the `restore` run that created this market. */
   said = "";
-  /** The file of the newest segment. */
+  /** The path of the newest log segment file in the archive. */
   lastSegment = "";
   readonly #t: TestContext;
   readonly #root: string;
@@ -42,7 +42,10 @@ export class ArchivedShop {
     this.objects = objectsInFolder(openArchive(root, {}), `${origin.cluster}/`);
   }
 
-  /** Mocks `Date`, which advances by a second with each log entry. */
+  /**
+   * Creates a market with an archive in a temporary directory. Also mocks `Date`, which then advances by one second
+   * with each log entry.
+   */
   static async create(t: TestContext, rules: number): Promise<ArchivedShop> {
     t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
     const root = mkdtempSync(join(tmpdir(), "bazaar-rewind-"));
@@ -117,7 +120,7 @@ export class ArchivedShop {
     return shop;
   }
 
-  /** A file that the restore has written. */
+  /** Reads a file that the restore wrote into this market's data directory. */
   file(name: string): string {
     return readFileSync(join(this.#root, `data-${this.origin.cluster}`, name), "utf8");
   }

@@ -1,4 +1,7 @@
-/** Tells the operator which later changes of orders a restore has carried over, and which the market lacks. */
+/**
+ * After a point-in-time restore, reports which later shipments, refunds, returns and cancellations were carried over
+ * (applied again to the restored orders), and which were not.
+ */
 import { isoTime } from "../../lib/iso-time.ts";
 import type { UncarriedChange } from "../../storage/archive/restore/later-changes.ts";
 import type { FilledFromArchive } from "../../storage/archive/restore/restore-archive.ts";
@@ -23,7 +26,10 @@ const riskDescriptions: Readonly<Record<UncarriedChange["reason"], string>> = {
     "have a refund, return or parcel from each of two markets, perhaps the same one twice",
 };
 
-/** The stock cannot fall below the units of open orders, and only the shop can choose which buyer goes without. */
+/**
+ * Advice for when the restored stock is higher than the real one. The restore cannot write off units that open orders
+ * need, because only the shop can choose which buyer goes without.
+ */
 const shortageAdvice =
   'If the shelves lack the units of an open order, cancel it with `"restock": false`. A plain cancellation would put the shipped units on sale.';
 
@@ -34,7 +40,10 @@ function riskSummary(uncarried: readonly UncarriedChange[], reason: UncarriedCha
     : [`Orders that ${riskDescriptions[reason]}: ${orders.length}, such as order ${orders[0]}.`];
 }
 
-/** Returns the lines to print. Losses that the operator did not request are also stored as a persistent warning of the market. */
+/**
+ * Writes the files that list changes which were not carried over or need review, and returns the summary to print.
+ * Losses that the operator did not request with `--undo` are also stored as a persistent warning of the market.
+ */
 export async function reportCarriedOver(
   directory: string,
   { carried: { counts, uncarried }, writtenOff, isComplete }: FilledFromArchive,

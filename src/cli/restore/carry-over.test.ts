@@ -30,7 +30,10 @@ const refund = (order: number, refundMinor: number, fields = {}) =>
   command("refund", { order, refundMinor, ...fields });
 const standingWarning = "archive-notes/warnings/not-carried.json";
 
-/** Orders 0 to 2 have two lamps each, for 1,000. Four lamps are left. */
+/**
+ * Creates a shop with orders 0 to 2, each for two lamps and a total of 1,000. Four lamps remain in stock. Also returns
+ * the current time, to restore to.
+ */
 async function withOrders(t: TestContext): Promise<readonly [ArchivedShop, moment: number]> {
   const shop = await ArchivedShop.create(t, latestRules);
   await shop.run(
@@ -45,7 +48,7 @@ async function withOrders(t: TestContext): Promise<readonly [ArchivedShop, momen
 const stateOf = async ({ state }: ArchivedShop, number: number) =>
   present((await state.store.ordersNumbered([orderNumber(number)]))[0], "the order");
 
-/** The status and the refunded amount of orders 0 to 2, and the free lamps. */
+/** Summarizes the status and refunded amount of orders 0 to 2, and the number of lamps in stock. */
 async function summary(shop: ArchivedShop): Promise<string> {
   assert.deepEqual((await shop.state.store.digest()).problems, []);
   const states = await Promise.all([0, 1, 2].map((number) => stateOf(shop, number)));
@@ -72,7 +75,7 @@ async function feed({ state }: ArchivedShop, after = 0) {
   return parseChanges(JSON.parse(renderChangePage(createRenderer("USD", 2), page)).data);
 }
 
-test("after a point-in-time restore, no order is shipped or refunded twice, and the feed asks for no second payout", async (t) => {
+test("after a point-in-time restore, later shipments and refunds stay recorded, so no order is shipped or refunded twice", async (t) => {
   const [shop, moment] = await withOrders(t);
   const shared = shop.state.market.position;
   await shop.run(ship(0, { tracking: "DHL 1" }), cancel(1), refund(2, 400), buy(), ship(3));
@@ -99,7 +102,7 @@ test("after a point-in-time restore, no order is shipped or refunded twice, and 
 });
 
 longTest(
-  "units shipped for orders that a restore drops are deducted from stock once, unless they were returned",
+  "if a restore drops an order that was shipped, its units are deducted from the stock once, unless they were returned",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     const free = async (restored: ArchivedShop) => (await summary(restored)).split("; ")[1];
@@ -117,7 +120,7 @@ longTest(
 );
 
 longTest(
-  "a restore leaves a warning if free stock cannot cover the shipped units of a dropped order",
+  "a restore stores a warning if the stock is too low to deduct the units shipped for a dropped order",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     await shop.run(command("edit-item", { item: lamp, delta: 2 }), buy(), buy(), buy());
@@ -129,7 +132,7 @@ longTest(
   },
 );
 
-test("a restore reports no gap when a full copy is ahead of the archived log", async (t) => {
+test("a restore reports no gap in the archive when the newest full copy is newer than the archived log", async (t) => {
   const [shop] = await withOrders(t);
   await shop.run(tick);
   rmSync(shop.lastSegment);
@@ -137,7 +140,7 @@ test("a restore reports no gap when a full copy is ahead of the archived log", a
   assert.match((await shop.restore()).said, /^archive .*\n+full copy .* newer than the archived log/);
 });
 
-test("retrying a request that a restore carried over changes nothing, even after a second restore", async (t) => {
+test("retrying a shipment, return or refund that a restore has re-applied returns the stored reply, even after a second restore", async (t) => {
   const [shop, moment] = await withOrders(t);
   const requests = [ship(0, one), giveBack(1), refund(2, 100)];
   await shop.run(...requests);
@@ -150,7 +153,7 @@ test("retrying a request that a restore carried over changes nothing, even after
 });
 
 longTest(
-  "an idempotency key accepted by two markets is carried over twice, and retrying a partly carried request is refused",
+  "if two markets restored from one archive accept a refund with the same idempotency key, a later restore applies both",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     const other = await shop.restore(moment);
@@ -164,7 +167,7 @@ longTest(
 );
 
 longTest(
-  "a refund that two markets have recorded counts twice, with a warning, until it is reversed",
+  "a refund recorded in both the original and a restored market counts twice in the next restore, with a warning, until it is reversed",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     await shop.run(refund(1, 50));
@@ -179,16 +182,19 @@ longTest(
   },
 );
 
-longTest("a restore warns of another folder that has a log but no full copy", async (t) => {
-  const [shop, moment] = await withOrders(t);
-  const other = await shop.restore(moment);
-  await other.run(refund(0, 100));
-  for await (const key of other.objects.list("copies/")) await other.objects.delete(key);
-  assert.match((await shop.restore(moment)).said, /no usable full copy.*shipments and refunds are unknown/);
-});
+longTest(
+  "a restore warns that shipments and refunds are unknown if another market in the archive has a log but no full copy",
+  async (t) => {
+    const [shop, moment] = await withOrders(t);
+    const other = await shop.restore(moment);
+    await other.run(refund(0, 100));
+    for await (const key of other.objects.list("copies/")) await other.objects.delete(key);
+    assert.match((await shop.restore(moment)).said, /no usable full copy.*shipments and refunds are unknown/);
+  },
+);
 
 longTest(
-  "a carried-over reversal applies to its renumbered refund, and a carried-over refund keeps its purpose",
+  "when a restore re-applies later refunds under new ids, a refund reversal still cancels the right refund",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     const reverse = (order: number, refundId: number) => command("reverse-refund", { order, refundId });
@@ -205,7 +211,7 @@ longTest(
 );
 
 longTest(
-  "changes dropped with --undo stay dropped in later restores, even if another restored market has copies of them",
+  "changes dropped with restore --undo stay dropped in later restores, even if another restored market has copies of them",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     await shop.run(cancel(0), refund(1, 100), refund(2, 400));
@@ -225,7 +231,7 @@ longTest(
 );
 
 longTest(
-  "each change in related markets is carried over once, and an undo applies to its renumbered fulfillment",
+  "a restore re-applies each shipment and refund once, even if several markets in the archive contain it",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     await shop.run(refund(1, 100));
@@ -244,23 +250,26 @@ longTest(
   },
 );
 
-longTest("conflicting changes are carried over as far as they fit, with a persistent warning", async (t) => {
-  const [shop, moment] = await withOrders(t);
-  const other = await shop.restore();
-  await shop.run(cancel(0), refund(1, 400), ship(2, one));
-  await other.run(ship(0, one), refund(1, 1_000), ship(2));
-  const restored = await shop.restore(moment);
-  assert.equal(await summary(restored), "fulfilled 1000, unfulfilled 1000, fulfilled 0; 4 free");
-  assert.deepEqual(notCarried(restored), [
-    "1 order-refunded conflict",
-    "2 order-fulfilled conflict",
-    "0 order-cancelled conflict",
-  ]);
-  assert.match(restored.file(standingWarning), /conflicting changes.*: 3/);
-});
+longTest(
+  "if two markets in the archive changed an order in conflicting ways, a restore applies what fits and stores a warning",
+  async (t) => {
+    const [shop, moment] = await withOrders(t);
+    const other = await shop.restore();
+    await shop.run(cancel(0), refund(1, 400), ship(2, one));
+    await other.run(ship(0, one), refund(1, 1_000), ship(2));
+    const restored = await shop.restore(moment);
+    assert.equal(await summary(restored), "fulfilled 1000, unfulfilled 1000, fulfilled 0; 4 free");
+    assert.deepEqual(notCarried(restored), [
+      "1 order-refunded conflict",
+      "2 order-fulfilled conflict",
+      "0 order-cancelled conflict",
+    ]);
+    assert.match(restored.file(standingWarning), /conflicting changes.*: 3/);
+  },
+);
 
 longTest(
-  "a change from a related market is never applied to a different order with the same number",
+  "a restore never applies another market's cancellation to a different order that has the same number",
   async (t) => {
     const [shop] = await withOrders(t);
     const other = await shop.restore();
@@ -271,7 +280,7 @@ longTest(
 );
 
 longTest(
-  "changes made in a trial restore are omitted on request, or if the operator has already continued without them",
+  "a restore omits the changes made in a trial restore if --undo names that market, or the operator has already accepted their loss",
   async (t) => {
     const [shop] = await withOrders(t);
     const trial = await shop.restore();
@@ -300,7 +309,7 @@ longTest(
 );
 
 longTest(
-  "carried-over returns keep their location, amount and exchange, even without their fulfillment",
+  "a return that a restore re-applies keeps its location, refund amount and exchange, even if the order's shipment is undone",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     await shop.run(
@@ -323,21 +332,24 @@ longTest(
   },
 );
 
-longTest("carrying over a change never restores an erased customer's data", async (t) => {
-  const [shop] = await withOrders(t);
-  const other = await shop.restore();
-  await other.run(
-    ship(0, { tracking: "secret" }),
-    refund(0, 1, { reference: "secret", by: { note: "secret" } }),
-  );
-  const texts = async () => JSON.stringify(await feed(await shop.restore())).match(/secret/g)?.length;
-  assert.equal(await texts(), 3);
-  await shop.run({ kind: "forget-customer", customer: "ann", orders: [orderNumber(0)], changes: [] });
-  assert.equal(await texts(), undefined);
-});
+longTest(
+  "a restore that re-applies later changes does not bring back the personal data of an erased customer",
+  async (t) => {
+    const [shop] = await withOrders(t);
+    const other = await shop.restore();
+    await other.run(
+      ship(0, { tracking: "secret" }),
+      refund(0, 1, { reference: "secret", by: { note: "secret" } }),
+    );
+    const texts = async () => JSON.stringify(await feed(await shop.restore())).match(/secret/g)?.length;
+    assert.equal(await texts(), 3);
+    await shop.run({ kind: "forget-customer", customer: "ann", orders: [orderNumber(0)], changes: [] });
+    assert.equal(await texts(), undefined);
+  },
+);
 
 longTest(
-  "changes before a damaged archive segment are carried over, and later ones cause a persistent warning",
+  "a restore re-applies the changes before a damaged archive segment, and stores a warning about those after it",
   async (t) => {
     const [shop, moment] = await withOrders(t);
     await shop.run(ship(0));
@@ -352,7 +364,7 @@ longTest(
 );
 
 longTest(
-  "a carried-over shipment keeps its location and corrected tracking, unless the stock delivery it used is dropped",
+  "a shipment that a restore re-applies keeps its corrected tracking number, and its location if that still has the stock",
   async (t) => {
     const [shop] = await withOrders(t);
     const deliver = () => command("edit-item", { item: lamp, location: "south", delta: 2 });

@@ -1,4 +1,7 @@
-/** Writes what a restore to an earlier moment drops, so that the shop can settle it with its buyers and suppliers. */
+/**
+ * Writes files that list the orders and changes which a point-in-time restore drops, so that the shop can settle them
+ * with its buyers and suppliers.
+ */
 import { renderChanges } from "../../api/http/pages/render-change-page.ts";
 import { csvHeader, csvRows } from "../../api/routes/orders/orders-csv.ts";
 import { commandText } from "../../app/schema.ts";
@@ -46,8 +49,8 @@ export class DroppedFiles implements DroppedHistorySink {
   }
 
   /**
-   * Completes the files, and returns the lines to print. `newest` is the directory of a database with the newest state.
-   * `position` is the position that the market is restored to.
+   * Finishes writing the files, and returns the summary to print. `newest` is the directory of a database with the
+   * archive's newest state. `position` is the log position that the market is restored to.
    */
   finish(newest: string, position: number): string {
     const shipped = this.#addOrders(newest, position);
@@ -66,7 +69,10 @@ export class DroppedFiles implements DroppedHistorySink {
     );
   }
 
-  /** Returns the dropped orders whose units have left the shop. */
+  /**
+   * Writes the dropped orders, and the earlier orders with later changes, to the CSV files. Returns the numbers of the
+   * dropped orders that were shipped.
+   */
   #addOrders(newest: string, position: number): readonly number[] {
     const shipped: number[] = [];
     const { orders, returns } = this.#files;

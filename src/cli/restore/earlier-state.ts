@@ -1,4 +1,7 @@
-/** Reads the source of `restore --keep-log`: an earlier state of the same market, onto which the log is then replayed. */
+/**
+ * Loads an earlier state of a market from a backup or archive, for `restore --keep-log`. The market's own log is later
+ * replayed onto that state.
+ */
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { shellWord } from "../../lib/shell-word.ts";
 import { compareLog, type ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
@@ -12,7 +15,10 @@ import { fillStore } from "../../storage/backup/restore.ts";
 import type { Store } from "../../storage/store/port.ts";
 import { isDirectory, openBackupFile, type RestoreOutput } from "./restore-source.ts";
 
-/** The last log entry that a state includes, and the market's time in it. */
+/**
+ * Identifies a restored state: the index and term of the last log entry that it includes, and the market's clock at
+ * that entry.
+ */
 export interface EarlierState {
   readonly index: number;
   readonly term: number;
@@ -22,13 +28,19 @@ export interface EarlierState {
 export interface MarketToRebuild {
   readonly data: string;
   readonly origin: Origin;
-  /** Reads the most recent log among the market's replicas. */
+  /** Reads the log of the replica that has the newest entries. */
   readonly readLog: ReadStoredLog;
-  /** The last entry that the source must include. Later entries are still in the logs. */
+  /**
+   * The index of the last log entry that the backup or archive must include. Later entries are still in the replicas'
+   * logs.
+   */
   readonly neededThrough: number;
 }
 
-/** Builds the error for a source onto which the log cannot be replayed. `loss` describes what an ordinary restore would lose. */
+/**
+ * Builds the error for a backup or archive onto which the market's log cannot be replayed. `loss` describes what a
+ * restore without `--keep-log` would lose.
+ */
 export function incompatibleSourceFailure(
   source: string,
   data: string,
@@ -68,8 +80,8 @@ async function fromFile(
     const { origin, contents } = backup;
     const { cluster, secret, restorations } = market.origin;
     const isOwn = origin.cluster === cluster;
-    // The backup file that a market was restored from reproduces its initial state. Only a restore from an archive
-    // accepts folders.
+    // Also accept the backup file that this market was restored from, because it reproduces the market's initial state.
+    // An empty `accepted` shows that the market came from a file: only a restore from an archive fills that field.
     const restoration = restorations.at(-1);
     const isFirstState =
       origin.secret === secret &&
@@ -96,7 +108,8 @@ async function fromArchive(
 ): Promise<EarlierState> {
   const { data, origin, readLog, neededThrough } = market;
   const folders = await marketFolders(openArchive(location, process.env, restoreRetries), location);
-  // A copy of the market's folder may have any name.
+  // If no folder is named after the market's id, `location` itself may be a renamed copy of the market's archive
+  // folder.
   const folder =
     folders.find(({ id }) => id === origin.cluster) ?? folders.find((each) => each.location === location);
   if (folder === undefined) throw wrongMarketFailure(location, market);

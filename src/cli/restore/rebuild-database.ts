@@ -26,14 +26,18 @@ import { fullDiskNotice, type RestoreOutput } from "./restore-source.ts";
 
 const emptyState: EarlierState = { index: 0, term: 0, time: 0 };
 
-/** The scratch directory is inside the replica's directory, because that may be a separate volume. */
+/**
+ * Returns the temporary directory in which a replica's new database is built. It is inside the replica's directory,
+ * which may be a separate volume.
+ */
 const scratchDirectoryOf = ({ directory }: ReplicaLog): string => join(directory, "rebuild.tmp");
 const removeScratch = (log: ReplicaLog): void =>
   rmSync(scratchDirectoryOf(log), { recursive: true, force: true });
 
 /**
- * `source` is a backup file, an archive, or a replica's log that was never compacted. The caller holds the lock of `data`.
- * Throws `CommandFailure`, and changes nothing, unless the newest log can be replayed onto the source.
+ * Rebuilds the replicas' databases from `source`: a backup file, an archive, or a replica's log that was never
+ * compacted. The caller must hold the lock of the data directory. If the newest log cannot be replayed onto the source,
+ * throws `CommandFailure` and changes nothing.
  */
 export async function rebuildDatabases(
   source: string,
@@ -72,7 +76,8 @@ export async function rebuildDatabases(
     if (why !== undefined)
       throw incompatibleSourceFailure(source, data, why, dataLossNote(state, first, data));
     for (const log of logs) {
-      // A replica that is left out copies the state of a peer if it needs to.
+      // Skips replicas whose logs cannot be replayed onto the restored state. After the start, they copy a peer's state
+      // if they need to.
       if (log === first || isLogTruncated(log) || (await replayProblem(state, log)) !== undefined) continue;
       await duplicateStore(scratchDirectoryOf(first), scratchDirectoryOf(log), log.identity.replica);
       output.print(installDatabase(log, state));
@@ -110,15 +115,19 @@ async function replayProblem(state: EarlierState, log: ReplicaLog): Promise<stri
   return (await sharesHistory(state, log)) ? undefined : "is from a copy of this market with another history";
 }
 
-/** Compares times as well as terms, because a diverged copy of a data directory reuses the same indexes and terms. */
+/**
+ * Whether the restored state and the replica's log belong to the same history. Compares timestamps as well as terms,
+ * because a diverged copy of a data directory reuses the same indexes and terms.
+ */
 async function sharesHistory(
   { index, term, time }: EarlierState,
   { base, read }: ReplicaLog,
 ): Promise<boolean> {
   if (index === base.index) return term === base.term;
-  // The earliest version of the rules does not record the time.
+  // Rules version 1 does not record the market's time, so a time of 0 is accepted without comparison.
   let [hasTerm, hasTime] = [false, time === 0];
-  // After the clock was set back, the market's time is that of an earlier entry.
+  // Try the state's last entry first, then the whole log: if the system clock was set back, the market's time is the
+  // timestamp of an earlier entry.
   for (const from of [index, 0]) {
     await read(from, (entry) => {
       const isLast = entry.index === index;

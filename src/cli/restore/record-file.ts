@@ -24,7 +24,10 @@ export class RecordFile {
     if (this.#text.length >= chunkCharacters) this.#write();
   }
 
-  /** Returns a line that names the file. */
+  /**
+   * Writes the remaining records, and returns a line for the operator with the description `contents` and the file's
+   * path.
+   */
   finish(contents: string): string {
     this.#write();
     return `${contents}: ${this.#path}\n`;

@@ -5,7 +5,7 @@ import { MemoryObjects } from "../../storage/archive/objects/objects.test-suppor
 import { keyBefore } from "../../storage/archive/objects/segment.ts";
 import { RestoreProgress } from "./restore-progress.ts";
 
-test("a restore says every five seconds how far it has read", async (t) => {
+test("a restore prints its progress every five seconds", async (t) => {
   const objects = new MemoryObjects();
   const segment = (i: number): string => `${keyBefore(i)}-${i}-${i * 1_000}-${"0".repeat(16)}.gz`;
   const part = "copies/1-a/part-000000";

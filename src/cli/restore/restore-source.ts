@@ -37,7 +37,10 @@ import type { RestoreProgress } from "./restore-progress.ts";
 import { describeState, preservedCommandsLine } from "./restore-text.ts";
 import { parseUndoFlag } from "./undo-flag.ts";
 
-/** `check` and `fill` both print a summary of the source. All methods throw `CommandFailure` if the source is damaged. */
+/**
+ * A backup file or archive to restore from. `check` verifies it, and `fill` loads it into a store. Both come with a
+ * printed summary of its contents, and throw `CommandFailure` if it is damaged.
+ */
 export interface RestoreSource {
   readonly origin: Origin;
   check(): Promise<void>;
@@ -144,13 +147,17 @@ async function archiveSource(
     scratch: join(directory, "newest.tmp"),
     onFull: fullDiskNotice(directory),
   };
-  // Only `--check` reads every object, so only then are gaps from damaged objects known.
+  // Only `--check` reads every object in the archive. So only with `--check` do the printed time ranges show the gaps
+  // that damaged objects cause.
   const damaged = check ? await findArchiveDamage(archive) : undefined;
   const copies = archive.inventory.copies.filter(({ folder }) => !damaged?.has(folder));
   const segments = archive.inventory.segments.filter(({ key }) => !damaged?.has(key));
   const spans = spansOf({ ...archive.inventory, copies, segments });
   for (const line of spanLines(spans, archive.inventory.segments.at(-1)?.last ?? 0)) print(`${line}\n`);
-  /** A new full copy makes the newest state restorable again, but not earlier points in time. */
+  /**
+   * Adds to an error the advice to take a new full copy. Only if the newest state was requested, because a new copy
+   * cannot make earlier points in time restorable.
+   */
   const adviseCopy = (error: unknown): never => {
     if (!(error instanceof CommandFailure) || untilMs !== untilNewest) throw error;
     throw new CommandFailure(error.exitCode, error.message, [newFullCopyAdvice, ...error.advice]);
@@ -209,7 +216,10 @@ async function archiveSource(
   };
 }
 
-/** Checks run unattended, so a full disk fails the check instead of making it wait. */
+/**
+ * Exits if the disk fills up during `restore --check`. Checks run unattended, so they must fail instead of waiting for
+ * space.
+ */
 const exitOnFullDisk = (scratch: string) => (): never => {
   rmSync(scratch, { recursive: true, force: true });
   process.stderr.write(

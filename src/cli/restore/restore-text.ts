@@ -16,7 +16,10 @@ function accessText(state: MarketState): string {
   return `${kind}; after a restore, ${counted} for \`key resume ID\``;
 }
 
-/** Warns that a restore loses any token or access mode that was set after the backup. */
+/**
+ * Returns a warning if the restored market is open and has no BAZAAR_TOKEN. This can surprise the operator: a restore
+ * loses any token or access mode that was set after the backup.
+ */
 export function protectionWarning({ tokenHash }: Origin, state: MarketState): string | undefined {
   const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
   if (kind !== "open" || tokenHash !== undefined) return undefined;
@@ -48,10 +51,13 @@ export function describeState(
   );
 }
 
-/** Reports which later commands a point-in-time restore has preserved. `kinds` lists their command kinds. */
+/**
+ * Returns a line that counts, by kind, the commands from after the restore point that a point-in-time restore has kept.
+ * `kinds` has one element per command.
+ */
 export function preservedCommandsLine(kinds: readonly string[]): string {
   const counted = Array.from(
-    // `printLosses` explains the skipped numbers.
+    // Leave out "skip-orders" commands: `printLosses` explains the skipped order numbers.
     Map.groupBy(
       kinds.filter((kind) => kind !== "skip-orders"),
       (kind) => kind,

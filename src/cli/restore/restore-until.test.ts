@@ -82,7 +82,7 @@ test("a point-in-time restore reuses no dropped order number, and lists every dr
   assert.deepEqual((await restored.state.store.digest()).problems, []);
 });
 
-test("a restore that drops no order number keeps the rules version, so the earlier release can run the market", async (t) => {
+test("a restore that drops no orders does not raise the rules version, so the previous Bazaar release can still run the market", async (t) => {
   const shop = await ArchivedShop.create(t, 8);
   const moment = Date.now();
   await shop.run(deliver("Rope"));
@@ -93,7 +93,7 @@ for (const [rules, afterRestore] of [
   [8, "notice"],
   [latestRules, "warning"],
 ] as const)
-  test(`under rules ${rules}, a paused sale is reported as a ${afterRestore} if a restore paused it, and as a notice if an operator did`, async (t) => {
+  test(`with rules version ${rules}, a sale paused by a restore is reported as a ${afterRestore}, and one paused by an operator as a notice`, async (t) => {
     const severities = ({ state }: ArchivedShop) =>
       sales.paused(state.market).map(({ severity = "warning" }) => severity);
     const change = (name: string, state: "running" | "paused"): Command => ({
@@ -117,7 +117,7 @@ for (const [rules, afterRestore] of [
     assert.deepEqual(severities(restored), ["notice", "notice"]);
   });
 
-test("a refund survives a restore, whatever state its hold had at the restore point", async (t) => {
+test("a late payment that was marked refund-due stays so after a point-in-time restore, whatever state its hold had at the restore point", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const [active, ended, waiting, later, ofLaterItem] = [1, 2, 3, 4, 5] as const;
   const all = [active, ended, waiting, later, ofLaterItem];
@@ -142,7 +142,7 @@ test("a refund survives a restore, whatever state its hold had at the restore po
   assert.deepEqual(await outcomes(await restored.restore(), ...all.map(settle)), refunds);
 });
 
-test("a mismatched or duplicate payment stays refunded, and the correct payment can still confirm a restored hold", async (t) => {
+test("after a restore, a payment with a wrong amount or a duplicate payment is still refused, and the correct payment confirms the hold", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const [active, ended, later] = [1, 2, 3] as const;
   const payAll = (values: object) => [active, ended, later].map((word) => ({ ...settle(word), ...values }));
@@ -164,7 +164,7 @@ test("a mismatched or duplicate payment stays refunded, and the correct payment 
   assert.deepEqual((await store.digest()).problems, []);
 });
 
-test("order numbers and erasures after a damaged archive segment are still respected", async (t) => {
+test("a restore skips the order numbers and applies the customer erasures that lie beyond a damaged archive segment", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const moment = Date.now();
   await shop.run(hold(1), release(1), { ...buy("Lamp", 10), customer: "customer-1" }, settle(1));
@@ -188,7 +188,7 @@ test("order numbers and erasures after a damaged archive segment are still respe
   assert.doesNotMatch(JSON.stringify([files, marketState(restored.state.market)]), /customer-1|payment-1/);
 });
 
-test("a repeated restore neither reuses order numbers nor undoes refunds of an earlier restored market", async (t) => {
+test("a second restore from an archive reuses no order numbers of the first restored market, and keeps its refunds", async (t) => {
   const original = await ArchivedShop.create(t, latestRules);
   await original.run(hold(1));
   const moment = Date.now();
@@ -202,7 +202,7 @@ test("a repeated restore neither reuses order numbers nor undoes refunds of an e
   assert.match(again.said, /descends from the same market/);
 });
 
-test("a restore warns about hidden items that it makes visible again", async (t) => {
+test("a point-in-time restore warns about items that become visible again because they were hidden after the restore point", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const hide = (name: string): Command => ({
     kind: "edit-item",

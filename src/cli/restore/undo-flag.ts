@@ -1,8 +1,14 @@
-/** Reads `restore --undo`, which names the later changes that must not be carried over. */
+/**
+ * Parses `restore --undo`. By default, a point-in-time restore re-applies later shipments, refunds, returns and
+ * cancellations to the restored orders. This flag names those to leave out.
+ */
 import { changeGroups } from "../../app/carried-changes.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 
-/** Returns groups of changes, order numbers and cluster ids. Throws `CommandFailure` for anything else. */
+/**
+ * Returns the words given to `--undo`: kinds of change such as "refunds", order numbers, and market ids. Throws
+ * `CommandFailure` for anything else.
+ */
 export function parseUndoFlag(values: readonly string[]): ReadonlySet<string> {
   const words = values.flatMap((value) => value.split(",")).map((word) => word.trim());
   const invalid = words.find(

@@ -67,7 +67,7 @@ async function rewound(t: TestContext, kept: Command[], dropped: Command[], ...u
   return restored;
 }
 
-/** The free units at each location, the active holds, and the waiting customers. */
+/** Summarizes an item's available units at each location, the active holds, and the customers on the waiting list. */
 function stock({ state: { market } }: ArchivedShop, name = "Lamp"): string {
   const free = stocksOf(present(findItem(market, { kind: "name", name }), name)).filter(
     (at) => at.quantity > 0,
@@ -81,7 +81,7 @@ function stock({ state: { market } }: ArchivedShop, name = "Lamp"): string {
   ].join(", ");
 }
 
-test("a restore ends a hold that later became a shipped order, even if free stock would cover the shipment", async (t) => {
+test("a restore ends a hold whose units were shipped after the restore point, even if enough other units are in stock", async (t) => {
   const oneUnit = { lines: [{ line: 0, quantity: 1 }] };
   const restored = await rewound(t, [hold(1, 3), hold(2, 2)], [confirm(1), confirm(2), ship(0, oneUnit)]);
   assert.equal(stock(restored), "7 at default, hold 2");
@@ -89,18 +89,21 @@ test("a restore ends a hold that later became a shipped order, even if free stoc
   assert.throws(() => restored.file("archive-notes/warnings/not-carried.json"), /ENOENT/);
 });
 
-longTest("a write-off ends abandoned holds before other holds, including holds on bundles", async (t) => {
-  const pair = { name: "Pair", priceMinor: 1, quantity: 0, hasNoStock: true, uses: [{ item, units: 2 }] };
-  const restored = await rewound(
-    t,
-    [command("add-item", { item: pair }), hold(1, 2, "Pair"), hold(2, 3), hold(3, 3)],
-    [release(1), confirm(2), cancel(0), buy(3, "Pair"), ship(1)],
-  );
-  assert.equal(stock(restored), "1 at default, hold 3");
-});
+longTest(
+  "to deduct shipped units after a restore, holds that the buyer later gave up are ended first, including holds on bundles",
+  async (t) => {
+    const pair = { name: "Pair", priceMinor: 1, quantity: 0, hasNoStock: true, uses: [{ item, units: 2 }] };
+    const restored = await rewound(
+      t,
+      [command("add-item", { item: pair }), hold(1, 2, "Pair"), hold(2, 3), hold(3, 3)],
+      [release(1), confirm(2), cancel(0), buy(3, "Pair"), ship(1)],
+    );
+    assert.equal(stock(restored), "1 at default, hold 3");
+  },
+);
 
 longTest(
-  "after a restore, shipped units are not offered to the waiting list, and a served customer leaves the list",
+  "after a restore, units shipped later are not offered to the waiting list, and the customer who received them leaves the list",
   async (t) => {
     const restored = await rewound(
       t,
@@ -112,7 +115,7 @@ longTest(
 );
 
 longTest(
-  "a dropped stock delivery saves no hold from a write-off, and a customer whose offer is withdrawn keeps their place",
+  "if a restore must withdraw a waiting-list offer to deduct shipped units, the customer keeps their place on the list",
   async (t) => {
     const restored = await rewound(t, [hold(1, 10), wait(2, 1), deliver(1)], [deliver(50), buy(1), ship(0)]);
     assert.equal(stock(restored), "hold 1, c2 waits");
@@ -120,16 +123,19 @@ longTest(
   },
 );
 
-longTest("shipped units are written off at the source location of a dropped transfer", async (t) => {
-  const restored = await rewound(
-    t,
-    [addLocation("cellar", false), move(6, "default", "cellar")],
-    [addLocation("south", true), move(2, "cellar", "south"), buy(2), ship(0, { location: "south" })],
-  );
-  assert.equal(stock(restored), "4 at default, 4 at cellar");
-});
+longTest(
+  "if a restore drops a stock transfer, units shipped from its destination are deducted at its source location",
+  async (t) => {
+    const restored = await rewound(
+      t,
+      [addLocation("cellar", false), move(6, "default", "cellar")],
+      [addLocation("south", true), move(2, "cellar", "south"), buy(2), ship(0, { location: "south" })],
+    );
+    assert.equal(stock(restored), "4 at default, 4 at cellar");
+  },
+);
 
-longTest("a cancellation is not undone if its units were shipped to another buyer", async (t) => {
+longTest("restore --undo keeps an order cancelled if its units were shipped to another buyer", async (t) => {
   const kept = [buy(4), buy(4), hold(1, 2)];
   const restored = await rewound(t, kept, [cancel(0), cancel(1), buy(3), ship(2)], "cancellations");
   assert.equal(stock(restored), "1 at default, hold 1");
@@ -137,13 +143,16 @@ longTest("a cancellation is not undone if its units were shipped to another buye
   assert.match(restored.file("not-carried.jsonl"), /^.*"order":1.*"undone"}\n$/);
 });
 
-longTest("an import that was staged at the restore point does not block a write-off", async (t) => {
-  const [stage, ...others] = importVases();
-  assert.equal(stock(await rewound(t, [stage], [...others, buy(3), ship(0)])), "7 at default");
-});
+longTest(
+  "a restore deducts shipped units even if an item import was only half uploaded at the restore point",
+  async (t) => {
+    const [stage, ...others] = importVases();
+    assert.equal(stock(await rewound(t, [stage], [...others, buy(3), ship(0)])), "7 at default");
+  },
+);
 
 longTest(
-  "an import that was accepted at the restore point does not put shipped units back in stock",
+  "an item import that was committed but not yet applied at the restore point does not put shipped units back in stock",
   async (t) => {
     const [stage, commit, apply] = importVases();
     const restored = await rewound(t, [stage, commit], [apply, buy(3, "Vase"), ship(0)]);
@@ -152,7 +161,7 @@ longTest(
 );
 
 longTest(
-  "another market's shipment is written off if this market cancelled the order, but not if it recorded the shipment",
+  "a restore deducts units that another restored market shipped for a cancelled order, but counts a shipment recorded in both only once",
   async (t) => {
     const shop = await shopAfter(t, buy(3), buy(2));
     const other = await shop.restore();
@@ -179,7 +188,7 @@ async function answers(shop: ArchivedShop, ...commands: Command[]): Promise<stri
   return (await shop.run(...commands)).map(text).join(", ");
 }
 
-test("the payment for a shipped order that a restore dropped leads to neither a refund nor a new order", async (t) => {
+test("repeating the payment for a shipped order that a restore dropped causes neither a refund nor a new order", async (t) => {
   const payments = () => [settle(1), settle(2), settle(3), settle(4)];
   const restored = await rewound(
     t,
@@ -196,7 +205,7 @@ test("the payment for a shipped order that a restore dropped leads to neither a 
 });
 
 longTest(
-  "retrying a dropped order is refused if it was shipped, unless the shipment was cancelled or undone",
+  "retrying an order that a restore dropped is refused if it was shipped, unless the shipment was cancelled or undone",
   async (t) => {
     const vase = command("add-item", { item: { name: "Vase", priceMinor: 1, quantity: 1, terms } });
     const orders = [buy(1), buy(1, "Vase"), buy(1), buy(1), buy(1)];
@@ -206,33 +215,39 @@ longTest(
   },
 );
 
-longTest("retrying a dropped batch places only the orders that were not shipped", async (t) => {
-  const orders = [1, 2, 3].flatMap((word) =>
-    [0, 1, 2].map((place) => {
-      const key = [word, 7, 7, 7] as const;
-      return order(
-        { kind: "client", key, earlier: [], batch: { place, content: key } },
-        "buy",
-        named("Lamp", 1),
-      );
-    }),
-  );
-  const parcels = [2, 4, 5, 8, 6].map((number) => ship(number));
-  const restored = await rewound(t, orders.slice(0, 1), [...orders.slice(1), ...parcels]);
-  assert.equal(
-    await answers(restored, ...orders),
-    "replayed, placed, shipped 2, placed, shipped 4, shipped 5, shipped 6, placed, shipped 8",
-  );
-});
+longTest(
+  "retrying a batch of orders that a restore dropped places only the orders that were not shipped",
+  async (t) => {
+    const orders = [1, 2, 3].flatMap((word) =>
+      [0, 1, 2].map((place) => {
+        const key = [word, 7, 7, 7] as const;
+        return order(
+          { kind: "client", key, earlier: [], batch: { place, content: key } },
+          "buy",
+          named("Lamp", 1),
+        );
+      }),
+    );
+    const parcels = [2, 4, 5, 8, 6].map((number) => ship(number));
+    const restored = await rewound(t, orders.slice(0, 1), [...orders.slice(1), ...parcels]);
+    assert.equal(
+      await answers(restored, ...orders),
+      "replayed, placed, shipped 2, placed, shipped 4, shipped 5, shipped 6, placed, shipped 8",
+    );
+  },
+);
 
-longTest("cancelling an open order as advised frees no units that another market has shipped", async (t) => {
-  const shop = await shopAfter(t, hold(1, 10));
-  const other = await shop.restore();
-  await accept(shop, settle(1));
-  await accept(other, settle(1), ship(0));
-  const restored = await shop.restore();
-  assert.equal(await answers(restored, settle(1)), "ordered-before");
-  assert.match(restored.file("archive-notes/warnings/not-carried.json"), /cancel it with .*restock.*false/);
-  await accept(restored, command("cancel", { order: 0, writeOff: true }));
-  assert.equal(stock(restored), "");
-});
+longTest(
+  "after a restore, cancelling an order without restocking, as the warning advises, keeps units that another market shipped off sale",
+  async (t) => {
+    const shop = await shopAfter(t, hold(1, 10));
+    const other = await shop.restore();
+    await accept(shop, settle(1));
+    await accept(other, settle(1), ship(0));
+    const restored = await shop.restore();
+    assert.equal(await answers(restored, settle(1)), "ordered-before");
+    assert.match(restored.file("archive-notes/warnings/not-carried.json"), /cancel it with .*restock.*false/);
+    await accept(restored, command("cancel", { order: 0, writeOff: true }));
+    assert.equal(stock(restored), "");
+  },
+);

@@ -5,7 +5,10 @@ import { callAsOperator } from "../../processes/supervisor/control/running-marke
 import { invocationOf } from "../arguments/invocation.ts";
 import type { UpOutput } from "./up-output.ts";
 
-/** Returns the secret of a new key, unless the market has ever had one. A restart therefore replaces no revoked key. */
+/**
+ * Creates an admin API key and returns its secret, but only if the market has never had a key. So a restart does not
+ * replace a key that was revoked.
+ */
 async function addFirstKey(data: string): Promise<string | undefined> {
   const keys = await callAsOperator<readonly unknown[]>(data, { method: "GET", path: "-/keys" });
   if (keys.length > 0) return undefined;
@@ -16,7 +19,7 @@ async function addFirstKey(data: string): Promise<string | undefined> {
 export async function announceOffice(url: string, data: string, output: UpOutput): Promise<void> {
   const command = `\`${invocationOf("key", process.env)} add NAME --scope admin --data ${shellWord(data)}\``;
   output.announce("office", `office      ${url}/office`, { message: `back office: ${url}/office` });
-  // Create no key if its secret would end up in collected logs, or would not be shown at all.
+  // Do not create an API key if its secret would end up in collected JSON logs, or if the log level would hide it.
   if (output.isJson || !output.shows("info")) return;
   try {
     const secret = await addFirstKey(data);

@@ -23,7 +23,10 @@ const courseWarning =
   "without an order, gives two orders the same number and shows stale items. Try it with `kill leader` and\n" +
   "`pause order-3`; docs/course/published-protocol.md explains why. Do not keep real data in it.\n";
 
-/** Prints which token protects the market, unless the operator has set it. */
+/**
+ * If the market is protected by a token other than the operator's BAZAAR_TOKEN (one from an earlier start, or a
+ * generated one), prints a notice that says so.
+ */
 export function announceToken(system: RunningSystem, output: UpOutput): void {
   const { tokenFile, earlierTokenHash } = system.cluster;
   if (earlierTokenHash !== undefined)
@@ -56,7 +59,7 @@ export function announceLayout(
   const ports = (services: readonly ServiceAddress[]): string =>
     services.length === 0 ? "none" : services.map(({ name, port }) => `${name} ${port}`).join(", ");
   const each = frontends.length > 1 ? " at each front-end" : "";
-  // The published protocol's front-end has no such limit.
+  // With `--log course`, the teaching protocol, front-ends have no connection limit.
   const connectionsMax = flags.log.engine === "course" ? undefined : servedConnectionsMax(openFilesMax());
   const text =
     `market      ${market.name}: ${market.sides.join(" and ")}${isNew ? `, created with ${items}` : ""}\n` +
@@ -118,7 +121,10 @@ async function waitForLeader({ supervisor }: RunningSystem, output: UpOutput): P
     );
 }
 
-/** Prints the kind of access. It is part of the market's state, so it is known only once a front-end of this host runs. */
+/**
+ * Prints the market's access mode (open, shop or private). The mode is part of the replicated state, so it is known
+ * only once a front-end of this host runs.
+ */
 async function announceAccess(
   { supervisor, cluster }: RunningSystem,
   flags: FlagsOf<"up">,
@@ -126,7 +132,7 @@ async function announceAccess(
 ): Promise<void> {
   const { market } = cluster.file;
   const guardsSells = flags["guard-sells"];
-  // The published protocol has no tokens.
+  // With `--log course`, the teaching protocol, there are no tokens, so access is always open.
   const isCourse = flags.log.engine === "course";
   const { processes } = await supervisor.status();
   const kind = isCourse ? "open" : processes.find(({ access }) => access !== undefined)?.access;
@@ -190,7 +196,10 @@ export async function announceReady(
   output.announce("ready", message + (example ?? ""), { message, url });
 }
 
-/** Runs the warm-up, and prints its outcome. */
+/**
+ * Runs `--warm-up`, which sells from a scratch market so that V8 compiles the hot code before real orders arrive, and
+ * prints the outcome.
+ */
 export async function warmUpAndReport(
   { supervisor }: RunningSystem,
   directory: string,

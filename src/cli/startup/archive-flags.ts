@@ -5,7 +5,10 @@ import type { ArchiveConfig } from "../../protocol/archive.ts";
 import { bucketOf, isUrl } from "../../storage/archive/objects/location.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 
-/** Throws `CommandFailure` for flags that can never work. An archive that cannot be reached does not stop a start. */
+/**
+ * Builds the archive configuration from the flags of `up`. Throws `CommandFailure` for flags that can never work. It
+ * does not check that the archive is reachable, because the market may start without it.
+ */
 export function archiveConfigOf(flags: FlagsOf<"up">): ArchiveConfig | undefined {
   const { archive, "archive-keep": keepDays } = flags;
   if (archive === undefined && flags["auto-restore"])

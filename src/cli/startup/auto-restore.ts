@@ -80,9 +80,12 @@ export async function autoRestore(
 }
 
 interface ArchivedMarkets {
-  /** The markets of this name that are not ignored. */
+  /** The archived markets that have the requested name, except those excluded by `--ignore-archived`. */
   readonly markets: readonly MarketSummary[];
-  /** The ids of the markets that are ignored entirely. Their shipments and refunds must not be carried over either. */
+  /**
+   * The ids of the markets that `--ignore-archived` excludes entirely. The restore must not re-apply their shipments
+   * and refunds either.
+   */
   readonly ignoredIds: readonly string[];
 }
 
@@ -91,8 +94,8 @@ async function archivedMarkets({ location, name, ignored }: StartContext): Promi
   const ignoredIds: string[] = [];
   for (const folder of await marketFolders(openArchive(location, process.env, restoreRetries), location)) {
     if (await isIgnored(folder, ignored)) {
-      // A market at the root of the archive has no folder named after its cluster id, and no restore reads it as a
-      // related market.
+      // Skip a market that is stored at the archive's root. It has no folder named after its id, and a restore never
+      // re-applies changes from it anyway.
       if (folder.location !== location) ignoredIds.push(folder.id);
       continue;
     }

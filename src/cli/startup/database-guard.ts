@@ -20,7 +20,10 @@ import { StoreDamage } from "../../storage/sqlite/file/damage.ts";
 
 type Warn = (message: string) => void;
 
-/** On an external engine, a host that is absent may still have a database. */
+/**
+ * Returns the files of all replicas, or none if the log is on an external engine (etcd or PostgreSQL): there, another
+ * host that is down may still have a database.
+ */
 const embeddedLogReplicas = (data: string): readonly ReplicaFiles[] =>
   usesEmbeddedLog(data) ? allReplicaFiles(data) : [];
 
@@ -33,8 +36,8 @@ export async function lostDatabaseAdvice(market: Deployment): Promise<string | u
 }
 
 /**
- * Call this with the data directory locked, before any replica runs. Throws `CommandFailure` if the market has no
- * usable database.
+ * Checks that at least one replica has a usable database. If none has, rebuilds them from the archive if `autoRestores`
+ * is set, and otherwise throws `CommandFailure`. Call it with the data directory locked, before any replica runs.
  */
 export async function requireDatabase(market: Deployment, autoRestores: boolean, warn: Warn): Promise<void> {
   const losses = await totalLoss(
@@ -69,7 +72,8 @@ async function detectDamageOnOpen(
     await store.close();
     return undefined;
   } catch (error) {
-    // The replica reports other failures, which need not stop its peers.
+    // Errors other than database damage are left for the replica to report when it starts. They need not keep the other
+    // replicas from starting.
     return error instanceof StoreDamage ? { directory, cause: error.message, isDamaged: true } : undefined;
   }
 }

@@ -1,4 +1,7 @@
-/** Opens a host's replicas for the comparison with the archive, before any of them runs. */
+/**
+ * Opens the logs and databases of this host's replicas before they start, so that `up` can check whether the archive
+ * has sales that they lack.
+ */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -13,12 +16,15 @@ import type { LocalData, StoppedMarket } from "../../storage/archive/comparison/
 import { readLocalHistory, type StoredReplica } from "../../storage/archive/comparison/local-history.ts";
 import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 
-/** While any host runs, a leader writes the engine's record within this time, even across a failover. */
+/**
+ * How long to watch the external log engine for signs of a leader. While any host runs, a leader writes to the engine
+ * within this time, even across a failover.
+ */
 const leaderWait = { withinMs: 3_000, everyMs: 150 };
 
 /**
- * Calls `use` with this host's data, unless the engine lacks the market's log. In that case the market cannot sell, and
- * startup reports why.
+ * Calls `use` with the logs and databases of this host's replicas. Does nothing if the external log engine lacks the
+ * market's log: the market then cannot sell, and a later startup step reports why.
  */
 export async function withLocalData(
   { data, engineUrl }: { readonly data: string; readonly engineUrl?: string | undefined },
@@ -34,7 +40,7 @@ export async function withLocalData(
     const files = { directory: join(data, orderName(id)), identity: { cluster, replica: replicaId(id) } };
     return { readLog: sharedLog ?? fileLogReader(files), database: openDatabase(files.directory) };
   });
-  // A host that joins has no replica yet.
+  // A host that is joining the market has no replica yet, so only the shared log on the engine is compared.
   const replicas: readonly StoredReplica[] =
     sharedLog && own.length === 0 ? [{ readLog: sharedLog, database: undefined }] : own;
   const scratch = join(data, "comparison.tmp");
@@ -68,7 +74,7 @@ function openDatabase(directory: string): ReadOnlyView | undefined {
     if (!view?.copying) return view;
     view.close();
   } catch (error) {
-    // The replica deals with its damage when it starts.
+    // A damaged database is treated as missing here. The replica handles the damage when it starts.
     if (!(error instanceof OperatingFailure)) throw error;
   }
   return undefined;

@@ -8,7 +8,7 @@ import { longTest } from "../../lib/depth.test-support.ts";
 import { marketHash } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { chooseMarket } from "./market-choice.ts";
 
-describe("--market", () => {
+describe("the --market flag", () => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-choice-"));
   const file = join(directory, "my-market.json");
   after(() => rmSync(directory, { recursive: true }));
@@ -23,20 +23,20 @@ describe("--market", () => {
     return assert.fail("it was taken");
   }
 
-  test("accepts the name of a built-in market, or a file", async () => {
+  test("--market accepts the name of a built-in market, or the path of a market file", async () => {
     assert.equal((await chooseMarket("books")).resource, "books");
     const items = [{ name: "Rose", price: 4.5, quantity: 10 }];
     writeFileSync(file, JSON.stringify({ name: "garden", resource: "plants", items }));
     assert.equal((await chooseMarket(file)).items[0]?.priceMinor, 450);
   });
 
-  test("accepts the example in docs/market-files.md", async () => {
+  test("--market accepts the example file in docs/market-files.md", async () => {
     const guide = readFileSync(new URL("../../../docs/market-files.md", import.meta.url), "utf8");
     writeFileSync(file, /^```json\n([\s\S]*?)^```/m.exec(guide)?.[1] ?? "");
     assert.equal((await chooseMarket(file)).name, "garden");
   });
 
-  test("lists the built-in markets for an unknown name, and suggests the most similar one", async () => {
+  test("for an unknown --market name, the error lists the built-in markets and suggests the most similar one", async () => {
     const { message, advice } = await refusal("stokcs");
     assert.match(
       message,
@@ -46,7 +46,7 @@ describe("--market", () => {
     assert.match((await refusal(directory)).message, /nor a file that can be read: EISDIR/);
   });
 
-  test("reports where a file is not valid JSON", async () => {
+  test("the error for a market file with invalid JSON says where the mistake is", async () => {
     for (const [text, where] of [
       ["", /Unexpected end/],
       ['{\n  "name": "x",\n}', /line 3 column 1/],
@@ -60,19 +60,19 @@ describe("--market", () => {
 
   const garden = { name: "garden", resource: "plants" };
 
-  test("accepts a byte order mark and combining accents", async () => {
+  test("a market file may have a byte order mark, and combining accents in item names are normalized", async () => {
     const items = [{ name: "Ka\u0308se", price: 4.5, quantity: 10 }];
     writeFileSync(file, `\ufeff${JSON.stringify({ ...garden, items })}`);
     assert.equal((await chooseMarket(file)).items[0]?.name, "Käse");
   });
 
-  test("refuses a file in a non-Unicode encoding", async () => {
+  test("a market file in Latin-1 is refused, with the first invalid byte and its line", async () => {
     const items = [{ name: "Käse", price: 4.5, quantity: 10 }];
     writeFileSync(file, JSON.stringify({ ...garden, items }), "latin1");
     assert.match((await refusal(file)).message, /my-market\.json is not UTF-8: the byte 0xE4 in line 1/);
   });
 
-  test("reports duplicate fields together with other problems", async () => {
+  test("duplicate fields in a market file are reported together with its other problems", async () => {
     writeFileSync(
       file,
       '{"name": "garden", "resource": "plants", "items": [{"name": "Rose", "price": "4,50", "quantity": 1, "quantity": 2}]}',
@@ -85,7 +85,7 @@ describe("--market", () => {
     );
   });
 
-  test("still accepts the file of an existing market when the rules have changed", async () => {
+  test("the file that an existing market was created from is still accepted, even if validation has since become stricter", async () => {
     const market = {
       ...garden,
       currency: "EUE",
@@ -103,27 +103,30 @@ describe("--market", () => {
     assert.match((await refusal(file)).message, /is not UTF-8/);
   });
 
-  longTest("detects whether the large file of an existing market was edited", async () => {
-    const item = { name: "Rose", priceMinor: 450, quantity: 1 };
-    // A new market would refuse this currency.
-    const market = { ...garden, currency: "EUE", sides: ["buy"], items: [item] } as const;
-    const cluster = { format: 1, cluster: "0".repeat(32), engine: "embedded", orders: 3 };
-    writeFileSync(
-      join(directory, "cluster.json"),
-      JSON.stringify({ ...cluster, market, marketHash: marketHash(market) }),
-    );
-    const write = (value: object): void => writeFileSync(file, JSON.stringify(value).padEnd(2 ** 21));
-    write(market);
-    assert.deepEqual(await chooseMarket(file, directory), market);
-    write({ ...market, currency: "EUR" });
-    assert.equal((await chooseMarket(file, directory)).currency, "EUR");
-  });
+  longTest(
+    "a large market file is compared with the existing market, and is parsed again only if it was edited",
+    async () => {
+      const item = { name: "Rose", priceMinor: 450, quantity: 1 };
+      // "EUE" is not a valid currency, so this file is accepted only if it is recognized as the existing market's file.
+      const market = { ...garden, currency: "EUE", sides: ["buy"], items: [item] } as const;
+      const cluster = { format: 1, cluster: "0".repeat(32), engine: "embedded", orders: 3 };
+      writeFileSync(
+        join(directory, "cluster.json"),
+        JSON.stringify({ ...cluster, market, marketHash: marketHash(market) }),
+      );
+      const write = (value: object): void => writeFileSync(file, JSON.stringify(value).padEnd(2 ** 21));
+      write(market);
+      assert.deepEqual(await chooseMarket(file, directory), market);
+      write({ ...market, currency: "EUR" });
+      assert.equal((await chooseMarket(file, directory)).currency, "EUR");
+    },
+  );
 
-  longTest("refuses an endless device file", async () => {
+  longTest("--market /dev/zero is refused at the file size limit instead of being read forever", async () => {
     assert.match((await refusal("/dev/zero")).message, /^\/dev\/zero has more than 256 MiB/);
   });
 
-  test("reports up to fifty problems with their paths, and counts the rest", async () => {
+  test("an invalid market file's error lists up to fifty problems with their JSON paths, and counts the rest", async () => {
     writeFileSync(
       file,
       JSON.stringify({ name: "x", resource: "Things", items: [{ name: "7", priceMinor: 1, quantity: 1 }] }),

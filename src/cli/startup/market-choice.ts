@@ -15,7 +15,10 @@ import { readClusterFile } from "../../processes/supervisor/data-directory/data-
 import type * as jsonFile from "../arguments/json-file.ts";
 import type { StoredMarket } from "./market-comparison.ts";
 
-/** Loaded only for a market file, so that other starts do not load the JSON parser. */
+/**
+ * The type of the json-file module. It is imported only when `--market` names a file, so that other starts do not load
+ * the JSON parser.
+ */
 type JsonFile = typeof jsonFile;
 
 const shownProblemsMax = 50;
@@ -23,12 +26,15 @@ const shownProblemsMax = 50;
 /** The largest market file: enough for a million items with long titles. */
 export const marketFileBytesMax = 256 * 1024 * 1024;
 const chunkBytes = 1024 * 1024;
-/** Files below this size are compared in the main thread, which is faster than starting a worker. */
+/**
+ * Market files smaller than this are compared with the stored market in the main thread, which is faster than starting
+ * a worker.
+ */
 const threadBytesMin = 1024 * 1024;
 
 async function readBytes(path: string): Promise<Uint8Array> {
   try {
-    // Stops one byte after the limit, because the path may be a device without an end, such as /dev/zero.
+    // Reads at most `marketFileBytesMax` + 1 bytes, because the path may name an endless device such as /dev/zero.
     const bytes = await buffer(
       createReadStream(path, { end: marketFileBytesMax, highWaterMark: chunkBytes }),
     );
@@ -49,13 +55,19 @@ async function readBytes(path: string): Promise<Uint8Array> {
   );
 }
 
-/** Whether this is a regular file that is large, but within the limit. `readBytes` reports any error. */
+/**
+ * Whether the path is a regular file between `threadBytesMin` and `marketFileBytesMax` in size. Errors are ignored
+ * here, because `readBytes` reports them.
+ */
 async function isLarge(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => undefined);
   return found?.isFile() === true && found.size >= threadBytesMin && found.size <= marketFileBytesMax;
 }
 
-/** Comparing takes ten times the file's size in memory, which the supervisor would keep. A thread frees it when it ends. */
+/**
+ * Compares a market file with the stored market in a worker thread. The comparison needs ten times the file's size in
+ * memory, which the supervisor would keep, but a thread frees when it ends.
+ */
 async function matchesInThread(stored: StoredMarket, path: string): Promise<boolean> {
   const { startThread } = await import("../../lib/threads/start-thread.ts");
   const thread = startThread(
@@ -88,14 +100,14 @@ function parseFile(choice: string, bytes: Uint8Array, json: JsonFile): MarketDef
 }
 
 /**
- * The market that `choice` names, for the data directory `directory`. If the directory's market was created with this
- * very file, the file is accepted even if the rules for new market files have changed since. Throws `CommandFailure`
- * with every problem and its path.
+ * Returns the market definition that `--market` names: a built-in market or a file. If the market in `directory` was
+ * created from the same file, the file is accepted even if validation has become stricter since. For an invalid file,
+ * throws `CommandFailure` that lists the problems with their JSON paths.
  */
 export async function chooseMarket(choice: string, directory?: string): Promise<MarketDefinition> {
   const builtin = builtinMarkets.get(choice);
   if (builtin !== undefined) return builtin;
-  // If cluster.json is damaged, the start reports that later.
+  // A damaged cluster.json is ignored here. A later step of `up` reports it.
   const existing = directory === undefined ? undefined : readClusterFile(directory);
   const stored = existing?.kind === "valid" ? existing.file : undefined;
   const usesThread = stored !== undefined && (await isLarge(choice));

@@ -1,4 +1,4 @@
-/** The thread that compares one large market file. */
+/** A worker thread that checks whether a large market file matches the market stored in the data directory. */
 import { readFile } from "node:fs/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import type { ThreadData } from "../../lib/threads/start-thread.ts";

@@ -12,7 +12,10 @@ export const consoleTokenVariable = "BAZAAR_CONSOLE_TOKEN";
 const consolePortOffset = 100;
 const portMax = 65_535;
 
-/** Returns the address with its token. `directory` is the data directory. */
+/**
+ * Opens the browser console's port, and returns its URL, which includes an access token. `directory` is the data
+ * directory.
+ */
 export async function openConsole(
   directory: string,
   { port, console: requested, control, lab }: FlagsOf<"up">,

@@ -12,7 +12,7 @@ async function resolved(...words: readonly string[]) {
   return applyStandaloneFlags(flags as FlagsOf<"up">, settings);
 }
 
-test("standalone implies one replica, one front-end and no catalog, and accepts flags that say the same", async () => {
+test("--standalone implies one replica, one front-end and no catalog, and may be combined with flags that set the same counts", async () => {
   for (const words of [[], ["--orders=1", "--frontends=1", "--catalogs=0"]]) {
     const { flags, settings } = await resolved(...words);
     assert.partialDeepStrictEqual(flags, { orders: "1", frontends: 1, catalogs: 0 });
@@ -20,7 +20,7 @@ test("standalone implies one replica, one front-end and no catalog, and accepts 
   }
 });
 
-test("standalone refuses flags that need other processes", async () => {
+test("--standalone is refused together with flags that ask for more processes, another log or other hosts", async () => {
   const flags = { orders: "3", frontends: "2", catalogs: "2", log: "course", join: "etcd://127.0.0.1:2379" };
   for (const [name, value] of Object.entries(flags))
     await assert.rejects(resolved(`--${name}`, value), new RegExp(`but --${name} asks`));

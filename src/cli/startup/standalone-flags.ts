@@ -5,7 +5,10 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 
 const impliedFlags = { orders: "1", frontends: 1, catalogs: 0 } as const;
 
-/** Replaces defaults by the implied values. Throws `CommandFailure` if another value was given. */
+/**
+ * With `--standalone`, sets the process counts to one replica, one front-end and no catalog. Throws `CommandFailure` if
+ * a flag explicitly asks for something else.
+ */
 export function applyStandaloneFlags<Flags extends FlagsOf<"up">>(
   flags: Flags,
   settings: readonly SettingInForce[],

@@ -7,7 +7,7 @@ import { MockS3 } from "../../storage/archive/objects/mock-s3.test-support.ts";
 import { notesIn, standingWarnings } from "../../storage/archive/shipping/local-notes.ts";
 import { guardStart } from "./start-guard.ts";
 
-/** An empty data directory, and a bucket with an earlier market. */
+/** Creates an empty data directory, and a mock S3 bucket that contains an earlier market's archive. */
 async function begin(t: TestContext) {
   const s3 = await MockS3.start();
   const data = mkdtempSync(join(tmpdir(), "bazaar-guard-"));
@@ -23,7 +23,7 @@ async function begin(t: TestContext) {
   return { s3, data, up: () => guardStart(start, undefined, assert.fail) };
 }
 
-test("an earlier market in the archive is found even if S3 answers 503 for a second", async (t) => {
+test("`up` finds an earlier market in the archive and refuses to create a new one, even if S3 answers 503 for a second", async (t) => {
   const { s3, up } = await begin(t);
   let firstMs: number | undefined;
   s3.fault = () => {
@@ -33,7 +33,7 @@ test("an earlier market in the archive is found even if S3 answers 503 for a sec
   await assert.rejects(up(), /none was created/);
 });
 
-test("an archive folder that is listed but answers 403 causes a persistent warning", async (t) => {
+test("if S3 lists an archived market but answers 403 to reads, `up` starts and stores a warning that it could not compare it", async (t) => {
   const { s3, data, up } = await begin(t);
   s3.fault = ({ method }) =>
     method === "GET" ? { kind: "refused", status: 403, code: "AccessDenied" } : undefined;

@@ -1,6 +1,6 @@
 /**
- * Guards every start: if the archive contains sales that the local data lacks, the market starts only with the
- * operator's consent.
+ * Runs before every start of `up`. If the archive contains sales that the local data lacks, the market could sell the
+ * same units again, so it starts only if the operator passes `--ignore-archived`.
  */
 
 import { stat } from "node:fs/promises";
@@ -45,7 +45,10 @@ export interface StartContext {
 
 type Warn = (message: string) => void;
 
-/** Throws `CommandFailure` if the market must not start. `cluster` is `undefined` if the market is about to be created. */
+/**
+ * Throws `CommandFailure` if the archive has sales that the local data lacks, so that the market must not start.
+ * `cluster` is `undefined` if the market is about to be created.
+ */
 export async function guardStart(
   start: StartContext,
   cluster: OpenedCluster | undefined,
@@ -95,7 +98,7 @@ async function checkForMissingSales(
     if (!isDeepStrictEqual(note, { location, ignored })) await writeStartNote(notes, { location, ignored });
   } catch (error) {
     if (!(error instanceof ArchiveFailure)) throw error;
-    // Replicas print the stored warnings. These warnings could not be stored, so they are printed here.
+    // Normally the replicas print these warnings from the stored notes. Storing them failed, so print them here.
     warn(`The comparison with the archive cannot be stored: ${error.message}.`);
     for (const { title, meaning } of findings.flatMap((finding) => warningOf(finding) ?? []))
       warn(`The archive ${title}. ${meaning}`);
@@ -108,7 +111,10 @@ function ignoreMissingCredentials(error: unknown): readonly Finding[] {
   throw error;
 }
 
-/** The first use of an archive creates its directory, but not the parent. */
+/**
+ * Whether the archive is a local directory that does not exist yet, but will be created on first use. That requires its
+ * parent directory to exist.
+ */
 async function willBeCreated(location: string): Promise<boolean> {
   const stateOf = (path: string) =>
     within(

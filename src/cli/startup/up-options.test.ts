@@ -8,21 +8,21 @@ import { requireTokenFlags, requireValidOrigins, unprotectedSellsWarning } from 
 const stocks = present(builtinMarkets.get("stocks"), "a market that buys");
 const toys = present(builtinMarkets.get("toys"), "a market that only sells");
 
-test("--guard-sells requires a token", () => {
+test("`up --guard-sells` is refused if the market has no token", () => {
   const flags = (guardsSells: boolean) => ({ "guard-sells": guardsSells, "no-token": false, data: "none" });
   assert.throws(() => requireTokenFlags(flags(true), false), CommandFailure);
   requireTokenFlags(flags(true), true);
   requireTokenFlags(flags(false), false);
 });
 
-test("an operator with a token is warned if orders of type sell do not require it", () => {
+test("`up` warns if the market has a token, but anyone can place orders of type sell without it", () => {
   assert.match(unprotectedSellsWarning(stocks, false, true) ?? "", /--guard-sells/);
   assert.equal(unprotectedSellsWarning(stocks, true, true), undefined, "it is guarded");
   assert.equal(unprotectedSellsWarning(stocks, false, false), undefined, "there is no token");
   assert.equal(unprotectedSellsWarning(toys, false, true), undefined, "nobody can");
 });
 
-test("origins are accepted as browsers send them", () => {
+test('--allow-origin accepts "*" and origins written exactly as browsers send them', () => {
   const origins = [
     "*",
     "https://shop.example",
@@ -34,7 +34,7 @@ test("origins are accepted as browsers send them", () => {
   requireValidOrigins(origins);
 });
 
-test("anything that no browser sends as an origin is refused with a suggestion", () => {
+test("--allow-origin refuses a value that no browser sends as an origin, and suggests a correction where possible", () => {
   const cases = [
     ["https://shop.example/", "https://shop.example"],
     ["https://shop.example/cart?x#y", "https://shop.example"],

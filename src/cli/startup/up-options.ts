@@ -1,4 +1,7 @@
-/** Checks of the flags of `up` that depend on each other, on the market, or on what browsers and clients send. */
+/**
+ * Validates the flags of `up` against each other, against the market's definition, and against what browsers and
+ * clients send.
+ */
 
 import { join } from "node:path";
 import { dialects } from "../../api/dialects/all.ts";
@@ -14,7 +17,7 @@ import { CertificateFiles } from "../../processes/supervisor/data-directory/cert
 import type { DialectName } from "../../protocol/dialects.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 
-/** Throws `CommandFailure` for a flag that the published protocol does not support. */
+/** Throws `CommandFailure` for a flag that `--log course`, the teaching protocol, does not support. */
 export function requireCourseSupportsFlags(flags: FlagsOf<"up">): void {
   const refuse = (what: string): never => {
     throw usageFailure(`--log course ${what}`);
@@ -31,7 +34,10 @@ export function requireCourseSupportsFlags(flags: FlagsOf<"up">): void {
     refuse("does not support requests from other origins; leave --allow-origin out.");
 }
 
-/** Throws `CommandFailure` for a market that the published protocol would count wrongly. */
+/**
+ * Throws `CommandFailure` if the market has products, bundles or locations, whose stock `--log course` (the teaching
+ * protocol) would count wrongly.
+ */
 export function requireCourseSupportsMarket({ items, locations = [] }: MarketDefinition): void {
   if (locations.length === 0 && !items.some(hasStockFields)) return;
   throw usageFailure(
@@ -81,7 +87,10 @@ export function accessText(
   return `${anyone}; to ${sells && guardsSells ? "sell, " : ""}change items, or cancel or list orders requires ${needed}`;
 }
 
-/** Throws `CommandFailure` if `--no-token` or `--guard-sells` contradicts the market's token. */
+/**
+ * Throws `CommandFailure` if `--no-token` is combined with BAZAAR_TOKEN, or if `--guard-sells` is given for an open
+ * market without a token.
+ */
 export function requireTokenFlags(
   flags: Pick<FlagsOf<"up">, "no-token" | "guard-sells" | "data"> & {
     readonly [Name in "access" | "min-access"]?: string | undefined;
@@ -137,7 +146,7 @@ function normaliseOrigin(text: string): string | undefined {
   return origin === "null" ? `${protocol}//${host}` : origin;
 }
 
-/** The built-in market that a dialect was made for. */
+/** Returns the built-in market that belongs to a dialect (the API of one of the published course systems). */
 export function marketOfDialect(dialect: DialectName): MarketDefinition {
   const { market } = dialects[dialect];
   return present(builtinMarkets.get(market), market);
@@ -156,7 +165,10 @@ export function requireMarketFitsDialect(dialect: DialectName, market: MarketDef
   );
 }
 
-/** A warning if the market was created without any of the items that the published clients ask for. */
+/**
+ * Returns a warning if the market was created without any of the items that the original clients of this `--dialect`
+ * ask for.
+ */
 export function missingItemsWarning(dialect: DialectName, market: MarketDefinition): string | undefined {
   const known = new Set(marketOfDialect(dialect).items.map((item) => item.name));
   if (market.items.some((item) => known.has(item.name))) return undefined;

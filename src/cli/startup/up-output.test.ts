@@ -4,7 +4,10 @@ import type { LogLevel } from "../../protocol/log-record.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { UpOutput } from "./up-output.ts";
 
-/** `accept` says how many bytes standard output takes. */
+/**
+ * Creates an `UpOutput` whose output is captured. `accept` simulates a write to standard output: it returns the number
+ * of bytes written, or throws.
+ */
 function printing(level: LogLevel, accept = async (bytes: Buffer) => bytes.length) {
   let text = "";
   const output = new UpOutput({ print: "json", "log-level": level, "access-log": true }, async (bytes) => {
@@ -26,7 +29,7 @@ const warning = (message: string): TimelineEvent => ({
   event: { kind: "warning", message },
 });
 
-test("JSON output contains all requests, and this host's events at or above the log level", async () => {
+test("`up --print json` prints every access log line, but only this host's events at or above the log level", async () => {
   const { output, lines } = printing("warn");
   output.announce("ready", "ready", {});
   output.event({ at: 1, process: "order-1", event: { kind: "process-started", pid: 1 } }, true);
@@ -39,7 +42,7 @@ test("JSON output contains all requests, and this host's events at or above the 
   ]);
 });
 
-test("when the reader stalls, request lines are dropped before events, and the number dropped is reported", async () => {
+test("when standard output stalls, access log lines are dropped before events, and the number of dropped lines is reported", async () => {
   const reads = Promise.withResolvers<void>();
   const { output, lines } = printing("info", (bytes) => reads.promise.then(() => bytes.length));
   for (let i = 0; i < 6; i++) output.requests(`${"x".repeat(1024 * 1024 - 1)}\n`, 0);
@@ -52,7 +55,7 @@ test("when the reader stalls, request lines are dropped before events, and the n
   assert.deepEqual([all.length, ...records.map(({ event, count }) => count ?? event)], [6, 5, "stopping"]);
 });
 
-test("a full pipe loses no lines, and a failed write does not corrupt later lines", async (t) => {
+test("a write to a full pipe is retried without losing lines, and a failed write does not corrupt later lines", async (t) => {
   const emit = t.mock.method(process.stdout, "emit", () => true);
   const results = [2, failure("EAGAIN"), 4, failure("ENOSPC")];
   const { output, lines } = printing("info", async (bytes) => {

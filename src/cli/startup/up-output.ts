@@ -11,10 +11,16 @@ import { WarningDeduplicator } from "../output/warning-deduplicator.ts";
 /** On exit, `up` waits this long for its output to be read, and then drops the remaining lines. */
 const closeTimeoutMs = 500;
 
-/** Processes report these events only while a watcher is connected, and then many times a second. */
+/**
+ * Events that are logged only at debug level. Processes report them only while `watch` or another watcher is connected,
+ * and then many times a second.
+ */
 const debugEvents: ReadonlySet<string> = new Set(["entries-committed", "items-invalidated"]);
 
-/** Another host may run a newer version, with events that this one cannot describe. */
+/**
+ * Formats an event as text. Falls back to the event's kind, because another host may run a newer version with events
+ * that are unknown here.
+ */
 const textOf = (event: TimelineEvent["event"]): string => describeEvent(event)?.text(event) ?? event.kind;
 
 /** Returns the notice that `up` prints for an event, or `undefined` if only `watch` shows the event. */
@@ -55,7 +61,8 @@ export class UpOutput implements HostOutput {
     this.#hasAccessLog = flags["access-log"];
     this.#queue = new OutputQueue({
       write,
-      // `onOutputClosed` listens for errors on `process.stdout`.
+      // Forward write errors to `process.stdout`, where `onOutputClosed` listens for them and stops the market if the
+      // pipe was closed.
       failed: (error) => process.stdout.emit("error", error),
       formatDroppedNotice: (count) =>
         supervisorLogLine("warn", "lines-dropped", {

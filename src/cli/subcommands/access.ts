@@ -1,4 +1,7 @@
-/** `access`: shows or changes the kind of access and its limits, over the API of the running market. */
+/**
+ * `access`: shows or changes the running market's access mode (open, shop or private) and its rate and purchase limits,
+ * through its API.
+ */
 
 import type { accessSubcommands } from "../../features/access/operation.ts";
 import { type AccessKind, type AccessRow, accessKinds } from "../../features/access/tables.ts";

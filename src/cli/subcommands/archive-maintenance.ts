@@ -1,6 +1,7 @@
 /**
- * The archive's maintenance, which order replicas run as the internal subcommand `archive-upkeep`
- * (storage/archive/shipping/maintenance-process.ts). It prints each survey of the archive as a line of JSON.
+ * Maintains the archive: takes full copies and deletes expired files. Order replicas run this as the internal
+ * subcommand `archive-upkeep` (see storage/archive/shipping/maintenance-process.ts). Each report on the archive's
+ * contents is printed as a line of JSON.
  */
 import { randomBytes } from "node:crypto";
 import { constants, setPriority } from "node:os";
@@ -22,7 +23,10 @@ import { takeBackup } from "../../storage/backup/take-backup.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { readOrigin } from "../restore/backup-origin.ts";
 
-/** After its replica has exited, the process has this long to delete an unfinished copy. */
+/**
+ * When the replica that started this maintenance process exits, the process has this long to delete an unfinished full
+ * copy before it kills itself.
+ */
 const cleanupTimeoutMs = 1_000;
 
 export async function run({
@@ -44,14 +48,15 @@ export async function run({
     stopped.abort(
       new CommandFailure(exitCodes.failure, "The replica that started this maintenance run has exited."),
     );
-    // `exit` would wait for a thread that hangs in the file system.
+    // Use SIGKILL, because `process.exit` would wait for a thread that hangs in a file system call.
     setTimeout(() => process.kill(process.pid, "SIGKILL"), cleanupTimeoutMs).unref();
   });
   const origin = readOrigin(data);
   try {
     await compareWhileRunning(openArchive(archive, process.env), archive, notesIn(data), origin).catch(
       (error: unknown) => {
-        // Continue, because the maintenance below may free space in a full archive or disk. The next run repeats the comparison.
+        // If the comparison with the archive fails, continue anyway: the maintenance below may free space in a full
+        // archive or disk. The next run repeats the comparison.
         if (!(error instanceof ArchiveFailure)) throw error;
       },
     );

@@ -22,7 +22,7 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { readOrigin } from "../restore/backup-origin.ts";
 
 const pollMs = 250;
-/** How long to wait for an existing archive problem to clear. */
+/** `archive copy` fails if the replicas keep reporting a problem with the archive for this long. */
 const problemTimeoutMs = 15_000;
 
 export async function run({ data }: FlagsOf<"archive">, [action = ""]: readonly string[]): Promise<ExitCode> {
@@ -32,7 +32,10 @@ export async function run({ data }: FlagsOf<"archive">, [action = ""]: readonly 
   return exitCodes.ok;
 }
 
-/** The replicas take the copy, because they have the archive's location and credentials. */
+/**
+ * Asks the replicas for a full copy, and waits until it is done. They take the copy because they have the archive's
+ * location and credentials.
+ */
 async function copy(data: string): Promise<void> {
   const notes = notesIn(data);
   await archiveProblem(data);
@@ -56,11 +59,15 @@ async function localArchiveReports(data: string): Promise<readonly ArchiveStatus
   const own = (await askStatus(data)).processes.filter(
     ({ host, life }) => host === undefined && life === "ready",
   );
-  // A replica of version 0.3 reports no warnings, and would never see the request.
+  // Skip replicas of Bazaar 0.3, recognized by the missing `warnings` field: they would never notice a request for a
+  // copy.
   return own.flatMap(({ archive }) => (archive?.warnings === undefined ? [] : archive));
 }
 
-/** Throws if no replica of this host can take a copy. */
+/**
+ * Returns the archive problem that a replica of this host reports, if any. Throws if no replica of this host writes an
+ * archive.
+ */
 async function archiveProblem(data: string): Promise<string | undefined> {
   const reports = await localArchiveReports(data);
   if (reports.length > 0) return reports.find(({ problem }) => problem !== undefined)?.problem;
@@ -72,7 +79,7 @@ async function archiveProblem(data: string): Promise<string | undefined> {
 }
 
 async function acknowledge(data: string): Promise<void> {
-  // Refuses a directory without a market.
+  // Called only because it throws if the directory has no market.
   readOrigin(data);
   const warnings = await acknowledgeWarnings(notesIn(data));
   for (const { title, meaning } of warnings)
@@ -82,7 +89,10 @@ async function acknowledge(data: string): Promise<void> {
   if (warnings.length + losses.size === 0) process.stdout.write("This host has no warning to acknowledge.\n");
 }
 
-/** Returns a description of each loss. */
+/**
+ * Acknowledges the archive's gaps and damaged files that this host's replicas report, and returns a description of
+ * each.
+ */
 async function acknowledgeReportedLosses(data: string): Promise<ReadonlySet<string>> {
   const reports = await localArchiveReports(data).catch((error: unknown) => {
     if (!(error instanceof NotRunning)) throw error;

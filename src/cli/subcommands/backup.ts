@@ -77,7 +77,7 @@ export async function run(flags: FlagsOf<"backup">, operands: readonly string[])
   const [file = ""] = operands;
   const { data, from, force } = flags;
   const status = (): Promise<ClusterStatus> => askStatus(data);
-  // These checks run first, so that a failure leaves no file behind.
+  // Run these checks before the output file is opened, so that a failure leaves no file behind.
   const onFullDisk = await replicaOnFullDisk(data, from);
   if (from === undefined && onFullDisk === undefined) await requireRunning(data);
   const files = from === undefined ? undefined : await stoppedReplica(data, from);

@@ -59,7 +59,7 @@ async function collectHashes(data: string, known: readonly ReplicaHash[]): Promi
 interface DigestFindings {
   /** A description of each problem. */
   readonly problems: readonly string[];
-  /** The replicas whose databases are internally inconsistent. */
+  /** The names of the replicas whose databases are internally inconsistent. */
   readonly wrong: readonly string[];
   /** Replicas that returned no digest, each with the reason. */
   readonly missing: readonly string[];
@@ -121,7 +121,7 @@ function formatResult({ comparison, live, down }: CollectedHashes, deep: DigestF
   return `${lines.join("\n")}\n`;
 }
 
-/** Replicas whose databases are wrong: internally inconsistent, or different from those of a majority. */
+/** Returns the replicas whose databases are internally inconsistent, or differ from those of the majority. */
 function damagedReplicas(
   { comparison }: Pick<CollectedHashes, "comparison">,
   deep: DigestFindings,
@@ -135,7 +135,10 @@ function isOnlyOneReplicaUp({ live, down }: Pick<CollectedHashes, "live" | "down
   return live.length === 1 && down.length > 0;
 }
 
-/** A replica that reads a damaged database page exits instead of returning a digest. */
+/**
+ * Returns the replicas that exited during `check --deep`. A replica that reads a damaged database page exits instead of
+ * returning a digest.
+ */
 function replicasExitedDuringCheck(
   before: ClusterStatus,
   after: ClusterStatus,
@@ -155,7 +158,8 @@ function exitCodeOf(observed: CollectedHashes, deep: DigestFindings | undefined)
   }
   if (observed.comparison.kind === "no-common-position" || isOnlyOneReplicaUp(observed))
     return exitCodes.unreachable;
-  // A live replica whose digest could not be recomputed was not checked. Replicas that are down were listed as such.
+  // With `--deep`, the check is incomplete if a live replica returned no digest. Replicas that are down do not affect
+  // the exit code: the output lists them as not compared.
   return deep !== undefined && deep.sightings.length < observed.live.length
     ? exitCodes.unreachable
     : exitCodes.ok;

@@ -1,4 +1,6 @@
-/** `config`: the settings that the running market was started with, or else those that `up` would use. */
+/**
+ * `config`: prints the settings that the running market was started with or, if none runs, those that `up` would use.
+ */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
@@ -59,7 +61,10 @@ async function validateUpFlags(flags: Flags, directory: string): Promise<void> {
   });
 }
 
-/** Substitutes the values stored in the data directory for defaults, and for configured values that have no effect. */
+/**
+ * Some settings, such as the number of replicas, are stored in the data directory. Replaces defaults, and configured
+ * values that have no effect, by the stored values.
+ */
 function withStoredValues(
   settings: readonly SettingInForce[],
   directory: string,

@@ -1,6 +1,7 @@
 /**
- * `console`: serves a page that shows a running market. `up` runs it too, at the first visit of the address that it
- * printed; connections then come from the supervisor.
+ * `console`: serves a web page that shows a running market. `up` also starts this subcommand, when the console address
+ * that it printed is first visited. In that case the supervisor accepts the connections and passes them to this
+ * process.
  */
 
 import { randomBytes } from "node:crypto";
@@ -42,7 +43,7 @@ const idlePollMs = 5_000;
 /** The timeout for `/metrics`. A paused front-end accepts requests but never answers them. */
 const metricsTimeoutMs = 1_000;
 
-/** Describes events as `watch` does. */
+/** Creates a reader that sorts, combines and formats events for the console's timeline, in the same way as `watch`. */
 function createEventReader(cluster: ClusterStatus | undefined): EventReader {
   const sorter = new EventSorter();
   const summary = new EventSummary(progressOf(cluster));
@@ -52,7 +53,9 @@ function createEventReader(cluster: ClusterStatus | undefined): EventReader {
   };
 }
 
-/** How to type a command for this market, with `SUBCOMMAND` for the subcommand. */
+/**
+ * Returns the command line that the console suggests to the user for this market, with the placeholder `SUBCOMMAND`.
+ */
 function commandTemplate(data: string): string {
   // Under `npm start`, the user has a checkout, so commands are shown as in the documentation.
   const script = process.env.npm_lifecycle_event === "start" ? "bazaar" : process.env.npm_lifecycle_event;
@@ -61,8 +64,8 @@ function commandTemplate(data: string): string {
 }
 
 /**
- * Sends requests to the market that runs now, which may have another address after a restart. The file is read each time,
- * because asking the supervisor would delay every request.
+ * Returns a function that sends API requests to the market, even after a restart has changed its address. It rereads
+ * the supervisor's file in the data directory for each request, because asking the supervisor would be slower.
  */
 function currentMarketClient(data: string): MarketRequest {
   let known: { readonly run: string; readonly send: MarketRequest } | undefined;
@@ -97,7 +100,8 @@ async function attachLab(data: string, resource: string, live: LiveMarket): Prom
   const { openLab } = await (await loadLab()).loadConsole();
   let url = await runningMarketUrl(data);
   const lab = openLab(resolve(data), {
-    // After a restart, the market has another token, and may have another address.
+    // `url` and `token` are getters, because after a restart the market has another token, and may have another
+    // address.
     get url() {
       url = readSupervisorFile(resolve(data))?.url ?? url;
       return url;
@@ -134,7 +138,10 @@ async function findMarket(directory: string): Promise<FoundMarket> {
   }
 }
 
-/** Node warns that its function for stripping types, which the page's files need, is experimental. */
+/**
+ * Hides Node's warning that type stripping is experimental. The console uses that feature to serve the page's
+ * TypeScript files.
+ */
 function hideExperimentalWarnings(): void {
   process.removeAllListeners("warning");
   process.on("warning", ({ name, message }) => {

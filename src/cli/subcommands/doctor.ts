@@ -1,4 +1,7 @@
-/** `doctor`: gathers facts from the running market, only by reading, and prints what doctor-checks.ts finds in them. */
+/**
+ * `doctor`: reads the status, metrics and settings of the running market without changing anything, runs the checks in
+ * doctor-checks.ts on them, and prints the findings.
+ */
 
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
@@ -11,7 +14,7 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { type DoctorFacts, type DoctorReport, diagnose } from "../diagnosis/doctor-checks.ts";
 import { shopPaths } from "../new-shop/shop-files.ts";
 
-/** A paused front-end accepts the connection, and never answers. */
+/** The timeout for API requests. It is needed because a paused front-end accepts the connection, but never answers. */
 const replyTimeoutMs = 10_000;
 
 /** Returns the `data` of an API reply, or an error message. */
@@ -26,7 +29,10 @@ async function fetchData<Data>(data: string, path: string): Promise<Data | strin
   }
 }
 
-/** Archives in other places are not examined, because a network mount may hang. */
+/**
+ * Whether the archive is in `init`'s default place, next to the data directory, and on the same disk. Archives
+ * elsewhere are not examined, because `stat` on a network mount may hang.
+ */
 async function isArchiveBeside(data: string, { processes }: DoctorFacts["cluster"]): Promise<boolean> {
   const beside = resolve(data, "..", shopPaths.archive);
   if (!processes.some(({ archive }) => archive?.location === beside && archive.problem === undefined))

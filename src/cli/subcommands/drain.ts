@@ -9,7 +9,10 @@ import type { ClusterStatus } from "../../protocol/process.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { drainBlockers } from "../diagnosis/drain-progress.ts";
 
-/** This timeout is shorter than for other subcommands, because a service manager allows only a limited time for stopping. */
+/**
+ * How long to wait for the supervisor's reply. It is shorter than for other subcommands, because a service manager
+ * allows only a limited time for stopping.
+ */
 const replyTimeoutMs = 5_000;
 const pollEveryMs = 200;
 

@@ -11,7 +11,7 @@ import { openDatabaseAtPosition, resolveReplicaName } from "../../processes/insp
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { exportTable, isTable } from "../output/export-table.ts";
 
-/** The size of one write. */
+/** CSV output is collected until it has this many characters, and then written at once. */
 const chunkCharacters = 64 * 1024;
 
 export async function run(flags: FlagsOf<"export">, operands: readonly string[]): Promise<ExitCode> {

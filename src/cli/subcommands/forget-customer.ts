@@ -1,4 +1,7 @@
-/** `forget-customer CUSTOMER`: erases a customer from the running market, in as many requests as it takes. */
+/**
+ * `forget-customer CUSTOMER`: erases a customer's personal data from the running market, repeating the API request
+ * until all their orders are done.
+ */
 
 import type { customerSubcommands } from "../../features/customers/subcommands.ts";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";

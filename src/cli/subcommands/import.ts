@@ -1,4 +1,4 @@
-/** `import FILE`: adds and updates items of the running market from a file, all rows or none. */
+/** `import FILE`: adds and updates items of the running market from a file. Either all rows are imported, or none. */
 import { openAsBlob } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { readNamedColumns } from "../../api/spreadsheets/columns/named-columns.ts";
@@ -25,7 +25,7 @@ interface ImportResult {
   readonly keptStocks: number;
   readonly problemCount: number;
   readonly problems: readonly Problem[];
-  /** The optional fields are absent if the running market has an older version. */
+  /** This and the other optional fields are absent if the market runs an older version of Bazaar. */
   readonly format?: string;
   readonly sheet?: string;
   readonly skipped?: number;

@@ -11,7 +11,8 @@ import { collectShopChoices, type ShopChoices } from "../new-shop/shop-questions
 
 async function chooseInTerminal(flags: FlagsOf<"init">, defaultName: string): Promise<ShopChoices> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  // Unlike `question`, the iterator keeps pasted lines, and ends at Ctrl-C and Ctrl-D.
+  // Read lines with the iterator instead of `terminal.question`: it does not lose pasted lines, and it ends at Ctrl-C
+  // and Ctrl-D.
   const lines = terminal[Symbol.asyncIterator]();
   let isOpen = true;
   terminal.once("close", () => {

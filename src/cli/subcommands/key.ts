@@ -1,4 +1,4 @@
-/** `key`: adds, lists, revokes and resumes keys over the API of the running market. */
+/** `key`: adds, lists, revokes and resumes the API keys of the running market. */
 
 import type { accessSubcommands } from "../../features/access/operation.ts";
 import { scopes as allScopes, type KeyRow } from "../../features/access/tables.ts";
@@ -29,7 +29,10 @@ function formatKeyTable(keys: readonly Key[]): string {
   return keys.length === 0 ? "no keys" : lines.join("\n");
 }
 
-/** Performs the action. Returns the reply's data for `--json`, and the text to print otherwise. */
+/**
+ * Performs `key add`, `list`, `revoke` or `resume`. Returns the API reply's data for `--json`, and the text to print
+ * otherwise.
+ */
 async function perform(
   { data, scope }: Flags,
   [action, operand]: readonly string[],

@@ -34,7 +34,7 @@ interface ScanSummary {
   first: number;
   last: number;
   shown: number;
-  /** Entries that were left out because they are not known to be committed. */
+  /** The number of log entries that were not printed because they are not known to be committed. */
   uncommitted: number;
 }
 

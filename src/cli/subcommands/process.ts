@@ -17,7 +17,8 @@ export async function run({ log, role }: FlagsOf<"process">): Promise<ExitCode> 
     });
     return exitCodes.ok;
   }
-  // bin/bazaar.mjs loads these programs directly if they were bundled.
+  // These imports are the fallback: if bundles have been built, bin/bazaar.mjs loads the role's bundle directly
+  // instead.
   if (role === "order") await import("../programs/order.ts");
   if (role === "catalog") await import("../programs/catalog.ts");
   if (role === "frontend") await import("../programs/frontend.ts");

@@ -94,7 +94,10 @@ async function createMarket(
   process.stdout.write(rewriteCommandHints(start, process.env) + settings);
 }
 
-/** Throws `CommandFailure` if the log belongs to a market already. */
+/**
+ * Prepares this host as the first one of a market whose log is on an external engine. Throws `CommandFailure` if the
+ * engine already has a market at this URL.
+ */
 async function setUpFirstHost(url: string, name: string | undefined): Promise<FirstStart> {
   const { HostSetup } = await import("../../processes/supervisor/hosts/host-setup.ts");
   return await new HostSetup({ url, joins: false, name, address: undefined, secret: undefined }).begin();

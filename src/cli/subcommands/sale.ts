@@ -99,7 +99,10 @@ async function allSales(request: MarketRequest, after = "0"): Promise<readonly S
   return next === undefined ? data : [...data, ...(await allSales(request, next))];
 }
 
-/** Performs the action. Returns the reply's data for `--json`, and the text to print otherwise. */
+/**
+ * Performs an action such as `sale create` or `sale pause`. Returns the API reply's data for `--json`, and the text to
+ * print otherwise.
+ */
 async function perform(flags: Flags, [action, name]: readonly string[]): Promise<readonly [unknown, string]> {
   const {
     data,

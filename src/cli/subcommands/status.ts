@@ -1,4 +1,4 @@
-/** `status`: shows all processes, the leader, and how far each replica is. */
+/** `status`: shows all processes, the leader, and each replica's position in the log. */
 
 import { join, resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";

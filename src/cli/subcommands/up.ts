@@ -87,11 +87,13 @@ export async function run(
   const stop = (): Promise<void> => {
     stopped ??= (async () => {
       output.say("info", "stopping", "stopping");
-      // Reading the archive may take minutes. No process runs yet, and the next start reads it again.
+      // Exit at once rather than wait for the archive to be read, which may take minutes. That is safe: no child
+      // process runs yet, and the next start reads the archive again.
       if (up.isReadingArchive) process.exit(exitCodes.ok);
       const running = await starting.catch(() => undefined);
       await running?.stop();
-      // Send the reply to `down` before the socket is closed.
+      // Wait one turn of the event loop, so that the reply to `bazaar down` is sent before the control socket is
+      // closed.
       setImmediate(() => ended.resolve(exitCodes.ok));
     })();
     return stopped;
@@ -104,7 +106,7 @@ export async function run(
   const starting = startSystem(await systemOptionsOf(up, market), stop);
   handleStopRequests(up, starting);
   const system = await starting.catch(async (error: unknown) => {
-    // The caller prints the error as text on standard error.
+    // In JSON mode, also log the error as a JSON line. `main` prints it as text on standard error in either mode.
     if (output.isJson) output.say("error", "failed", error instanceof Error ? error.message : String(error));
     await output.close();
     throw error;
@@ -129,7 +131,10 @@ export async function run(
   process.exit(process.exitCode ?? code);
 }
 
-/** The settings of this start. Throws `CommandFailure` for flags that do not fit together. */
+/**
+ * Converts the flags of `up` to the settings that the market's processes run with. Throws `CommandFailure` for flags
+ * that conflict.
+ */
 export function runSettingsOf(flags: FlagsOf<"up">): RunSettings {
   const { log, frontends, catalogs, cache, dialect } = flags;
   if (log.engine === "course") requireCourseSupportsFlags(flags);
@@ -152,7 +157,7 @@ export function runSettingsOf(flags: FlagsOf<"up">): RunSettings {
   };
 }
 
-/** `market` is the definition that `--market` names, if the flag was given. */
+/** Builds the options for `startSystem`. `market` is the definition that `--market` names, if the flag was given. */
 async function systemOptionsOf(
   up: UpContext,
   market: SystemOptions["requested"]["market"],
@@ -189,7 +194,7 @@ async function systemOptionsOf(
 function fileWriters(engine: SystemOptions["engine"], runSettings: RunSettings): FileWriters {
   return {
     format: async (replica, identity) => {
-      // Without an embedded log, an empty directory is enough.
+      // If the replica does not keep Bazaar's built-in log, it needs only an empty directory.
       if (engine !== "embedded") await mkdir(replica, { mode: 0o700 });
       else
         await (await import("../../processes/replica/format-replica.ts")).formatReplica(
@@ -251,7 +256,10 @@ function dataGuards(up: UpContext): Pick<SystemOptions, "beforeCreation" | "befo
   };
 }
 
-/** Throws if the archive has sales that the local data lacks. Without a `cluster`, --auto-restore restores the market instead. */
+/**
+ * Throws if the archive has sales that the local data lacks. If the data directory has no market yet (no `cluster`) and
+ * `--auto-restore` is set, restores the market from the archive instead.
+ */
 async function checkAgainstArchive(
   flags: FlagsOf<"up">,
   { name, host, cluster }: { name: string; host?: HostIdentity | undefined; cluster?: OpenedCluster },
@@ -269,8 +277,8 @@ async function checkAgainstArchive(
 }
 
 /**
- * Stops the market with advice if no replica has a usable database. `printedFailure` is a replica's message that was
- * already printed. The advice is not repeated if it is the same text.
+ * If no replica has a usable database, prints recovery advice and stops the market. The advice is not printed if it
+ * equals `printedFailure`, a replica's error message that was already shown.
  */
 async function stopIfDatabaseLost(up: UpContext, printedFailure?: string): Promise<void> {
   const { output, isStopping, stop } = up;
@@ -291,7 +299,8 @@ function handleStopRequests({ output, stop }: UpContext, starting: Promise<Runni
     kill: () => {
       output.say("warn", "warning", "killing all processes");
       process.exitCode = forcedStopExitCode;
-      // If the market is still starting, the processes end when their IPC channels close.
+      // If the start fails, there is no supervisor to kill the processes. They end by themselves when this process
+      // exits and their IPC channels close.
       void starting.then(
         ({ supervisor }) => supervisor.killAll(),
         () => process.exit(forcedStopExitCode),
@@ -302,7 +311,10 @@ function handleStopRequests({ output, stop }: UpContext, starting: Promise<Runni
   onShellExit(() => void stop());
 }
 
-/** Prints the layout and the warnings at once. The ready message, the console and the warm-up follow in the background. */
+/**
+ * Prints the market's ports and the startup warnings at once. The ready message, the console's address and the warm-up
+ * follow in the background.
+ */
 function announceStart(up: UpContext, system: RunningSystem): void {
   const { flags, settings, directory, runSettings, output, isNew, isStopping } = up;
   announceToken(system, output);

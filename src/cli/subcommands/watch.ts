@@ -30,7 +30,9 @@ function chosenTopics(only: string | undefined): ReadonlySet<string | undefined>
   throw usageFailure(`There is no topic ${unknown}.`, `The topics are ${topics.join(", ")}.`);
 }
 
-/** The current state, printed before the first event. */
+/**
+ * Formats the market's current leader and unavailable processes as the line that `watch` prints before the first event.
+ */
 function initialStatusLine({ market, leader, term, processes }: ClusterStatus): string {
   const leadership = leader === null ? "no leader" : `${leader} leads in term ${term}`;
   const unavailable = processes.filter(({ up }) => !up).map(({ name, life }) => `, ${name} is ${life}`);
@@ -39,7 +41,10 @@ function initialStatusLine({ market, leader, term, processes }: ClusterStatus): 
 
 type EventFormatter = (events: readonly TimelineEvent[], nowMs: number) => readonly string[];
 
-/** Returns the function that formats events. */
+/**
+ * Returns the event formatter that the flags select: JSON lines, one line per event, or (by default) frequent events
+ * combined.
+ */
 function createFormatter({ all, json }: FlagsOf<"watch">, cluster: ClusterStatus): EventFormatter {
   if (json) return (events) => events.map((event) => JSON.stringify(event));
   const coloured = useColours(process.stdout, process.env);

@@ -18,7 +18,7 @@ interface Request {
   readonly method: "GET" | "POST" | "DELETE";
   readonly path: string;
   readonly body?: object;
-  /** What is printed without `--json`. */
+  /** Formats the API reply's data for printing without `--json`. */
   readonly text: (data: unknown) => string;
 }
 
