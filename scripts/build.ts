@@ -11,7 +11,10 @@ import { root } from "./check.ts";
 
 const tsc = "node_modules/typescript/bin/tsc";
 
-/** Runs a script with this Node. If it fails, it has printed why, and the build ends. */
+/**
+ * Runs a script with the current Node executable. If the script fails, the build exits with its status; the script has
+ * already printed the error.
+ */
 function run(...words: readonly string[]): void {
   const { status, error } = spawnSync(process.execPath, words, { cwd: root, stdio: "inherit" });
   if (error !== undefined) throw error;
@@ -25,11 +28,12 @@ function filesIn(folder: string): ReadonlyMap<string, Buffer> {
   return new Map(paths.map((path) => [relative(folder, path), readFileSync(path)]));
 }
 
-// The processes of a checkout may be running from the directory, so the new one replaces it when it is complete.
+// Running processes may be using the output directory. So the build writes to a temporary directory, and swaps it in
+// when complete.
 const directory = resolve(root, process.argv[2] ?? "dist");
 const newDirectory = `${directory}.${process.pid}.tmp`;
 const oldDirectory = `${directory}.${process.pid}.old.tmp`;
-// The playground depends on no other step, so it is built meanwhile.
+// The playground depends on no other build step, so it is built in parallel with them.
 const playground = spawn(
   process.execPath,
   ["scripts/playground/build.ts", join(newDirectory, "playground.html")],
@@ -54,7 +58,8 @@ run("scripts/bundle.ts", join(newDirectory, "bundles/market"));
 const [status] = await once(playground, "exit");
 if (status !== 0) process.exit(1);
 
-// A process that starts between the two moves finds no files, so an unchanged directory is not replaced.
+// The swap takes two renames, and a process that starts between them finds no files. So skip the swap if nothing has
+// changed.
 if (existsSync(directory) && !isDeepStrictEqual(filesIn(newDirectory), filesIn(directory)))
   renameSync(directory, oldDirectory);
 if (!existsSync(directory)) renameSync(newDirectory, directory);

@@ -1,10 +1,10 @@
 /**
- * bundle.ts DIRECTORY: bundles each program that runs in a market into one file of JavaScript, and some parts that
- * it loads later. Resolving, reading and linking hundreds of modules takes most of a process's start, and a market
- * starts seven processes with several threads.
+ * bundle.ts DIRECTORY: bundles each program that runs in a market into one JavaScript file, plus some chunks that it
+ * imports on demand. Bundling speeds up startup: resolving, reading and linking hundreds of modules takes most of a
+ * process's start time, and a market starts seven processes with several threads.
  *
- * Beside each program it writes what the program was made from. bin/bundles.mjs compares that with the sources, so that
- * a checkout never runs an outdated program.
+ * Next to each bundle, the script writes a list of the bundle's source files. bin/bundles.mjs compares that list with
+ * the current sources, so that a checkout never runs an outdated bundle.
  */
 import { hash } from "node:crypto";
 import { appendFileSync, copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
@@ -28,13 +28,15 @@ const programs: Readonly<Record<string, readonly string[]>> = {
   "src/cli/programs/standalone.ts": [...orderThreads, ...frontendThreads],
 };
 
-/** Files that the programs read from their own folder. */
+/** Files that the programs read at run time. They are copied next to the bundles. */
 const documents = ["src/ui/manual/reference.html", "src/ui/manual/search.html", "src/ui/manual/manual.css"];
 
-/** Only this part of the command line keeps running. It never needs the other subcommands. */
+/** The `up` subcommand is the only part of the CLI bundle that runs for long. It never loads the other subcommands. */
 const supervisor = "src/cli/subcommands/up.ts";
 
-/** Parts that are needed only at the start. Loading them later would only cost memory. */
+/**
+ * Modules that are needed only during startup. `loadLater` skips them, because preloading them would only waste memory.
+ */
 const startParts = [
   "src/cli/startup/start-guard.ts",
   "src/cli/startup/auto-restore.ts",
@@ -44,7 +46,10 @@ const startParts = [
   "src/storage/archive/shipping/start-archiver.ts",
 ];
 
-/** This delay ends before the processes write their compile cache (src/cli/programs/run-role.ts). */
+/**
+ * How long after startup a program preloads its remaining chunks. This must be before it writes its compile cache
+ * (src/cli/programs/run-role.ts).
+ */
 const partsAfterMs = 2_500;
 
 /**
@@ -73,7 +78,7 @@ async function bundle(program: string, directory: string): Promise<readonly stri
     entryPoints: [program],
     outdir: directory,
     bundle: true,
-    // Parts that are loaded later become files of their own.
+    // Dynamically imported modules become separate chunk files.
     splitting: true,
     format: "esm",
     platform: "node",
@@ -95,8 +100,8 @@ async function bundle(program: string, directory: string): Promise<readonly stri
 }
 
 /**
- * Code that loads the other parts soon after the start, even if nothing needs them yet. A new version may be
- * installed while this one runs, and then they are gone.
+ * Returns code that preloads a program's remaining chunks soon after startup, even if nothing needs them yet.
+ * Installing a new version while the program runs deletes the old chunk files.
  */
 function loadLater(parts: readonly string[]): string {
   const imports = parts.map((part) => `import("./${part}").catch(() => {});`);
@@ -105,12 +110,15 @@ function loadLater(parts: readonly string[]): string {
 
 const beganMs = Date.now();
 
-/** Describes a source file, so that bin/bundles.mjs can detect a change. */
+/**
+ * Returns a source file's size, change time and hash, which bin/bundles.mjs uses to detect that the file has changed.
+ */
 function describe(path: string): object {
   const file = join(root, path);
   const sha256 = hash("sha256", readFileSync(file));
   const { size, ctimeMs } = statSync(file);
-  // If the file was saved during the build, the bundle may have its old text. No file has the size -1.
+  // If the file was saved during the build, the bundle may contain its old text. Recording the size -1 marks the bundle
+  // as outdated.
   return { path, size: ctimeMs > beganMs ? -1 : size, ctimeMs, sha256 };
 }
 

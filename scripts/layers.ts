@@ -1,15 +1,18 @@
 /**
  * Enforces which folders of src/ (the product) and lab/ (the tools that test it) may import each other.
  *
- * dependency-cruiser reads the imports. It does not support TypeScript 7, which has no programmatic API, and without
- * a parser it skips all .ts files and reports success. So it uses swc, this check fails if any file was not read, and
- * layers.test.ts verifies every rule with violations.
+ * dependency-cruiser reads the imports. It does not support TypeScript 7, which has no programmatic API, and without a
+ * parser it skips all .ts files and reports success. There are three precautions against that: swc is the parser, this
+ * check fails if any file was not read, and layers.test.ts verifies that every rule reports a deliberate violation.
  */
 import { globSync } from "node:fs";
 import { dirname } from "node:path";
 import { cruise, type IModule } from "dependency-cruiser";
 
-/** The subfolders of these folders, lowest first. A subfolder imports only those before it. */
+/**
+ * For each of these folders, its subfolders from the lowest layer to the highest. A subfolder may import only those
+ * listed before it.
+ */
 const ranks: Readonly<Record<string, readonly string[]>> = {
   src: [
     "lib",
@@ -41,7 +44,7 @@ const ranks: Readonly<Record<string, readonly string[]>> = {
 
 interface Import {
   readonly from: string;
-  /** A path from the root, or the name of one of Node's modules. */
+  /** The imported file's path from the repository root, or the name of a built-in Node module. */
   readonly to: string;
 }
 
@@ -50,14 +53,22 @@ const tests = /\.test(-support)?\.tsx?$/;
 const checkers = /^lab\/(check\/|feature-parts\.ts$|features\/.*\/model[^/]*$)/;
 /** Code for browsers. The build bundles it with Preact, which is therefore a development dependency. */
 const pages = /^(src\/ui\/(shared|console|office)|lab\/playground\/page)\//;
-/** Decisions that must not use a clock, a disk or a socket, not even through another file. */
+/** Folders of pure decision logic, which must not use a clock, a disk or a socket, even through an indirect import. */
 const pure = /^src\/(market|features|app|replication\/raft)\//;
-/** The folder of a process of a market. The console and the inspection are tools that build on the supervisor. */
+/**
+ * Matches the source folder of each kind of market process. console/ and inspection/ are left out: they are tools that
+ * may import the supervisor.
+ */
 const processFolder = /^src\/processes\/(catalog|frontend|replica|supervisor)\//;
-/** Loads the lab on demand, and imports only its type. */
+/**
+ * The only file in src/ that may refer to lab/. It loads the lab on demand, and statically imports only types from it.
+ */
 const labLoader = "src/cli/programs/load-lab.ts";
 
-/** Each rule with the files that it binds, and all that they may import. Tests are exempt. */
+/**
+ * Import rules by name. Files that match a rule's first pattern may import only files that match one of its other
+ * patterns. Tests are exempt.
+ */
 const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed: RegExp[]]>> = {
   "checkers share no code with the product": [checkers, checkers, /^src\/lib\//, /^(?!src\/|lab\/)/],
   "the published protocol shares no logic with the product": [
@@ -103,7 +114,10 @@ const valueRestrictions: typeof restrictions = {
 
 const violation = (rule: string, { from, to }: Import): string => `${rule}: ${from} → ${to}`;
 
-/** Returns a function that lists the given nodes and all that they import, directly or not. */
+/**
+ * Returns a function that computes the transitive closure of imports: the given files or folders, and everything that
+ * they import directly or indirectly.
+ */
 function reachability(imports: readonly Import[]): (starts: readonly string[]) => ReadonlySet<string> {
   const byImporter = Map.groupBy(imports, ({ from }) => from);
   return (starts) => {
@@ -113,7 +127,10 @@ function reachability(imports: readonly Import[]): (starts: readonly string[]) =
   };
 }
 
-/** The sibling folders that an import crosses. A folder's own files count as its subfolder `*`. */
+/**
+ * Maps an import between two files to the two sibling folders where their paths diverge. Files directly in a folder
+ * count as its subfolder `*`.
+ */
 function crossedFolders({ from, to }: Import): Import | undefined {
   const [source = [], target = []] = [from, to].map((file) => file.split("/").with(-1, "*"));
   const depth = source.findIndex((name, i) => name !== target[i]) + 1;
@@ -121,7 +138,7 @@ function crossedFolders({ from, to }: Import): Import | undefined {
   return { from: source.slice(0, depth).join("/"), to: target.slice(0, depth).join("/") };
 }
 
-/** Reports one import for each step of a cycle. */
+/** Finds import cycles between folders, and reports one example import for each edge of a cycle. */
 function* folderCycles(imports: readonly Import[]): Generator<string> {
   const steps = new Map<string, Import & { readonly example: Import }>();
   for (const example of imports) {
@@ -164,7 +181,10 @@ function* importViolations({ source: from, dependencies }: IModule): Generator<s
   }
 }
 
-/** Checks all files in src/ and lab/ under `root`. Returns a line for each violation, which begins with the rule. */
+/**
+ * Checks all files in src/ and lab/ under `root`. Returns one line per violation, starting with the name of the
+ * violated rule.
+ */
 export async function checkLayers(root: string): Promise<readonly string[]> {
   const files = globSync("{src,lab}/**/*.{ts,tsx}", { cwd: root });
   const { output } = await cruise(globSync("{src,lab}", { cwd: root }), {

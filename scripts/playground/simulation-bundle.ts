@@ -1,6 +1,7 @@
 /**
- * Bundles simulated code for a browser's worker. It does at build time what lab/sim/hooks.ts and lab/feature-parts.ts do as
- * Node loads modules, and replaces Node's own modules with those in `node/`.
+ * Bundles the simulated market to run in a Web Worker. The bundler makes the same module substitutions that
+ * lab/sim/hooks.ts and lab/feature-parts.ts make at load time under Node. It also replaces Node's built-in modules with
+ * the stand-ins in `node/`.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
@@ -22,7 +23,10 @@ export interface Bundle {
   readonly packages: readonly string[];
 }
 
-/** Production code imports these files on demand, and never in a simulated market. They need SQLite, DNS or real files. */
+/**
+ * Files left out of the bundle, because they need SQLite, DNS or real files. Production code imports them only on
+ * demand, and never in a simulated market.
+ */
 const excludedFiles = [
   "address-guard.ts",
   "bootstrap-file.ts",
@@ -39,7 +43,10 @@ const productionFile = (path: string): string | undefined => productionPathOf(pa
 const endsInOneOf = (files: readonly string[]): RegExp =>
   new RegExp(`/(${files.map((file) => basename(file, ".ts")).join("|")})\\.ts$`);
 
-/** Replaces lab/feature-parts.ts for a module that loads `file` of each feature. */
+/**
+ * Generates a replacement for lab/feature-parts.ts that statically imports the file named `file` from each feature's
+ * folder.
+ */
 function partsModule(file: string): string {
   const parts = [...featureFolders]
     .map(([feature, folder]) => ({ feature, path: `./lab/features/${folder}${file}` }))
@@ -93,8 +100,9 @@ const substitutions = (mutate: ((file: string, text: string) => string) | undefi
 });
 
 /**
- * Returns a classic script, because Chromium starts no module worker in a page from `file://`. `entry` is a path from the
- * root, and exports nothing. `mutant` names a deliberate bug to build in.
+ * Bundles the module `entry` as a classic script, because Chromium does not start module workers in a page loaded from
+ * `file://`. `entry` is a path from the repository root, and the module must export nothing. `mutant` names a
+ * deliberate bug to include.
  */
 export async function bundleSimulation(entry: string, mutant?: string): Promise<Bundle> {
   const mutate =
@@ -105,7 +113,7 @@ export async function bundleSimulation(entry: string, mutant?: string): Promise<
     bundle: true,
     minify: true,
     format: "esm",
-    // The function allows `await` at the top level of modules.
+    // Wrapping the bundle in an async function lets its modules use top-level `await`.
     banner: { js: '"use strict";(async()=>{' },
     footer: { js: "})().catch(reportError);" },
     define: { "import.meta.url": '"file:///bazaar/src/lib/module.ts"' },

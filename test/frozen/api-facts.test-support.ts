@@ -1,4 +1,7 @@
-/** What an OpenAPI description promises, one line for each fact. Schemas may be rearranged without changing any. */
+/**
+ * Flattens an OpenAPI description into one line per operation, parameter, field and status. The lines stay the same
+ * when schemas are merely reorganised.
+ */
 // biome-ignore lint/suspicious/noExplicitAny: any JSON
 type Json = Readonly<Record<string, any>>;
 

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { apiFacts } from "./api-facts.test-support.ts";
 
-test("the API's description has every operation, parameter, field and status that was released", async (t) => {
+test("the OpenAPI description still has every operation, parameter, field and status of the released versions", async (t) => {
   const world = await worldFor(t, { token: "sesame" });
   const present = new Set(apiFacts((await world.get("/openapi.json")).body));
   const released = readFileSync(new URL("api.txt", import.meta.url), "utf8")

@@ -1,4 +1,7 @@
-/** The client keeps the exports of version 0.3, and reads the replies of that version and of later ones as it did. */
+/**
+ * Tests that the client library keeps the exports of version 0.3, and still parses that version's replies the same way,
+ * even with new fields added.
+ */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -32,7 +35,10 @@ const samples = linesOf("client-replies.jsonl").map((line) => JSON.parse(line) a
 const parse = (parser: string, reply: unknown): object =>
   present(modules.find(({ names }) => names.includes(parser))?.exports[parser], parser)(reply);
 
-/** Adds a field to every object except the maps of texts, which are empty in the samples. */
+/**
+ * Adds an unknown field to every non-empty object in a reply. The empty objects in the samples are string maps, where a
+ * new key would be data.
+ */
 function withNewFields(reply: object): unknown {
   return JSON.parse(JSON.stringify(reply), (_, value) =>
     value.constructor === Object && Object.keys(value).length > 0 ? { ...value, future: [null] } : value,
@@ -44,14 +50,14 @@ test("every released module of the client keeps its exports", () => {
     for (const name of names) assert(name in exports, `${file} lacks ${name}`);
 });
 
-test("replies of version 0.3 give their released results, also with fields of a later version", () => {
+test("the client parses replies recorded from version 0.3 to the same results, even when unknown fields are added", () => {
   for (const { parser, reply, result } of samples) {
     assert.partialDeepStrictEqual(parse(parser, reply), result);
     assert.deepEqual(parse(parser, withNewFields(reply)), parse(parser, reply));
   }
 });
 
-test("unknown words are passed on, and wrong types are malformed", () => {
+test("the client accepts unknown statuses and change kinds, but throws MalformedReply for a missing or wrongly typed field", () => {
   const hold = samples.find(({ parser }) => parser === "parseHold")?.reply;
   assert.partialDeepStrictEqual(parse("parseHold", { ...hold, status: "frozen" }), { status: "frozen" });
   for (const kind of ["hold-frozen", "constructor"])

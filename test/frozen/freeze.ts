@@ -1,7 +1,7 @@
 /**
- * Freezes the newest version of the rules, when it is released: `node test/frozen/freeze.ts`. It records a random history,
- * and adds the shapes of commands, replies and rows, and the facts of the API, that are not frozen yet. It changes nothing
- * that is frozen.
+ * Freezes the newest rules version when it is released: `node test/frozen/freeze.ts`. It records a random history of
+ * log entries with its hashes. It also adds samples of any new shapes of commands, replies and rows, and the API's new
+ * operations and fields. Nothing that is already frozen is changed.
  */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
@@ -33,7 +33,10 @@ const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
 const historyFile = file(`rules-${latestRules}.json.gz`);
 if (existsSync(historyFile)) throw new Error(`rules ${latestRules} are frozen already`);
 
-/** The paths of a value's fields, with the kinds and reasons on the way. */
+/**
+ * Describes a value's shape as the list of its field paths. Each path includes the `kind` or `reason` of the objects
+ * along it.
+ */
 function shapeOf(value: unknown, path: string): string[] {
   if (Array.isArray(value)) return value.flatMap((member) => shapeOf(member, path));
   if (typeof value !== "object" || value === null || value instanceof Uint8Array || "hex" in value)
@@ -60,14 +63,15 @@ function sample<T>(type: string, codec: Codec<T>, value: T): void {
 
 function randomEntries(seed: number): Uint8Array[] {
   const random = fc.sample(someCommand, { seed, numRuns: 4_000 });
-  // Generators refer to low positions, so the new commands come first.
+  // Put commands of the newest rules version first, because generated commands refer only to low positions in the log.
   const opening = random
     .filter(({ by, ...command }) => by && requiredRules(command) === latestRules)
     .slice(0, 8);
   const commands: Command[] = [
     { kind: "found", rules: latestRules, definition: goods },
     ...Array<Command>(3).fill({ kind: "open-session" }),
-    // Generators use few ids. Most commands get a new one, so that they are decided and not replayed.
+    // Generated commands share a few request ids. Give most of them a unique one, so that they are executed, and not
+    // answered with a stored reply.
     ...[...opening, ...random].map(
       (command, i): Command =>
         "id" in command && i % 8 !== 7
@@ -91,7 +95,10 @@ function visit(entries: readonly Uint8Array[], see: typeof sample): void {
   }
 }
 
-/** The first history that writes to every new table. */
+/**
+ * Tries seeds until it finds a random history that writes to every table added by the newest rules version, and returns
+ * its entries.
+ */
 function completeEntries(): Uint8Array[] {
   for (let seed = 1; seed <= 100; seed++) {
     const entries = randomEntries(seed);

@@ -1,4 +1,7 @@
-/** Bytes and hashes of every released version of the rules. A failure means that stored data would be misread. */
+/**
+ * Checks the frozen encodings and hashes of every released rules version. A failure means that data stored by a release
+ * would be misread.
+ */
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
@@ -22,7 +25,7 @@ const histories = readdirSync(import.meta.dirname).filter((name) => name.endsWit
 const released = Math.max(...histories.map((name) => Number(/^rules-(\d+)/.exec(name)?.[1] ?? 0)));
 
 for (const name of byDepth([`rules-${released}.json.gz`], histories)) {
-  test(`${name} leads to the same hashes, replies, changes and tables`, async () => {
+  test(`replaying the recorded history ${name} gives the same state hashes, replies, changes and tables as when it was recorded`, async () => {
     const frozen: Summary & { entries: string[] } = JSON.parse(gunzipSync(read(name)).toString());
     const entries = frozen.entries.map((hex) => new Uint8Array(Buffer.from(hex, "hex")));
     for (const entry of entries) {
@@ -51,7 +54,7 @@ const samples: readonly Sample[] = read("samples.jsonl")
   .split("\n")
   .map((line) => JSON.parse(line, withBytes));
 
-/** The bytes of a frame's sample begin with its kind. */
+/** Returns a named codec for each frame type. It writes the frame's kind first, as the frozen samples do. */
 const framesAs = (prefix: string, frames: Readonly<Record<string, Frame<unknown>>>) =>
   Object.entries(frames).map(([name, each]) => [
     `${prefix} ${name}`,
@@ -67,7 +70,7 @@ const codecs: Readonly<Record<string, Codec<unknown>>> = Object.fromEntries([
   ...framesAs("copy reply", copyReplies),
 ]);
 
-test("every command, reply, row and frame has the bytes that it had", () => {
+test("every frozen sample of a command, reply, row or frame still encodes to the same bytes, and decodes back", () => {
   for (const { type, hex, value } of samples) {
     const codec = present(codecs[type], type);
     const writer = new ByteWriter();
@@ -77,7 +80,7 @@ test("every command, reply, row and frame has the bytes that it had", () => {
   }
 });
 
-test("no new command, table or rule claims a version that was released", () => {
+test("no command or table is added to an already released rules version, and that version's settings are unchanged", () => {
   const frozen = new Set(samples.map(({ type, value }) => (type === "command" ? value.kind : type)));
   const claims = [...schema.commands, ...schema.featureTables].filter(
     ({ since }) => typeof since === "number" && since <= released,
@@ -88,7 +91,7 @@ test("no new command, table or rule claims a version that was released", () => {
     `their \`since\` must be ${released + 1}`,
   );
   const rules: readonly object[] = JSON.parse(read("rules.json").toString());
-  // JSON has null for infinity.
+  // Pass the values through JSON, because the frozen file has `null` in place of Infinity.
   const now = rules.map((_, i) => JSON.parse(JSON.stringify(schema.rulesOf(i + 1))));
   for (const [i, each] of rules.entries()) assert.partialDeepStrictEqual(now[i], each);
 });

@@ -1,4 +1,4 @@
-/** Applies recorded log entries, and sums up everything that must stay as it was. */
+/** Replays recorded log entries, and computes hashes of all the results that later versions must reproduce. */
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -17,11 +17,13 @@ import { openSqliteStore } from "../../src/storage/sqlite/open-sqlite-store.ts";
 export interface Summary {
   /** The state hash after every hundredth entry, and after the last. */
   readonly stateHashes: readonly string[];
-  /** Digests of encodings, and of the rows of each table of the database. */
+  /** Digests of the encoded replies, states and changes, and of each database table. */
   readonly digests: Readonly<Record<string, string>>;
 }
 
-/** Their rows depend on how entries were grouped into transactions. */
+/**
+ * Tables whose rows are not compared, because they depend on how log entries were grouped into database transactions.
+ */
 const groupedTables = /^(order_runs|order_blocks|item_orders)$/;
 
 const digest = (parts: Iterable<Uint8Array | string>): string => {
@@ -30,14 +32,20 @@ const digest = (parts: Iterable<Uint8Array | string>): string => {
   return hash.digest("hex").slice(0, 16);
 };
 
-/** JSON texts in columns are compared by value. */
+/**
+ * A `JSON.stringify` replacer that sorts object keys and parses JSON text in columns, so that such text is compared by
+ * value.
+ */
 function canonical(_: string, value: unknown): unknown {
   if (typeof value === "string" && /^[[{]["{]/.test(value)) return canonical("", JSON.parse(value));
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Includes the order and the types of the columns, on which older programs rely. */
+/**
+ * Hashes each table of a database file. The hash also covers the order and types of the columns, on which older
+ * versions of Bazaar rely.
+ */
 function tableDigests(file: string): Record<string, string> {
   const database = new Database(file, { readonly: true });
   const names = database

@@ -1,6 +1,6 @@
 /**
- * A data directory of format 1 must open completely and give its recorded replies: under its own rules, under the
- * newest rules, and on replicas that lost their database or all data.
+ * Tests that a data directory from the first release (format 1) still gives its recorded replies: under its own rules
+ * version, under the newest one, and on replicas that lost their database or all their data.
  */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
@@ -21,7 +21,10 @@ import {
   unpack,
 } from "./released.test-support.ts";
 
-/** A table's rows, with these columns. No text of this market needs quotes. */
+/**
+ * Returns the rows of a CSV text, reduced to the `wanted` columns. Splitting at commas is enough, because this market's
+ * values need no quoting.
+ */
 function columnsOf(csv: string, wanted: readonly string[]): readonly string[] {
   const [header = "", ...rows] = csv.trimEnd().split("\r\n");
   const places = wanted.map((name) => header.split(",").indexOf(name));
@@ -38,7 +41,7 @@ async function exportsAsReleased(market: Market, name: string): Promise<void> {
   assert.deepEqual(columnsOf(stdout, columns), columnsOf(expected, columns), stderr);
 }
 
-/** Forces log compaction with large orders that are refused, so that nothing else changes. */
+/** Forces log compaction by sending large orders. They are refused, so the stock and the orders do not change. */
 async function outgrow(market: Market): Promise<void> {
   const lines = Array.from({ length: 100 }, (_, i) => ({ name: `${i}`.padEnd(128, "鰯"), quantity: 1 }));
   const others = ["order-1", "order-3"].map((name) => join(market.replicaDirectory(name), "log"));
@@ -50,7 +53,9 @@ async function outgrow(market: Market): Promise<void> {
   }
 }
 
-/** Applies features of later releases to the released version's orders and items. */
+/**
+ * Uses features of later releases, such as holds and returns, on the orders and items that the first release stored.
+ */
 async function useLaterFeatures(market: Market): Promise<void> {
   const ask = async (method: string, path: string, body?: object): Promise<unknown> => {
     const answer = await call(`${market.url}${path}`, { method, ...(body && { body }) });
@@ -71,48 +76,58 @@ async function useLaterFeatures(market: Market): Promise<void> {
   assert.partialDeepStrictEqual(newest, [{ name: "BoarCo", quantity: 1 }]);
 }
 
-test("data of the first release opens completely and gives its recorded replies", async (t) => {
+test("a data directory written by the first release can still be opened, and gives the replies recorded then", async (t) => {
   const held = { release: (): void => undefined };
   const market = await startMarket(t, {
     ...shortLog,
     catalogs: 1,
     prepare: (data) => {
       unpack(1, data);
-      // Keep one replica from starting. Its supported rules are then unknown, so the market cannot adopt newer rules.
+      // Lock one replica's directory so that it cannot start. The market then does not know which rules versions that
+      // replica supports, and cannot upgrade.
       Object.assign(held, lockDirectory(join(data, "order-1")));
     },
   });
   const timeline = await market.watch();
 
-  await t.test("the replies match under the first release's rules", async () => {
-    assert.deepEqual(await rulesOf(market), [1, 1]);
-    await answersAsReleased(market, 1);
-    assert.deepEqual(await rulesOf(market), [1, 1]);
-  });
-
-  await t.test("the replies match after the market adopts the newest rules", async () => {
-    held.release();
-    await market.start("order-1");
-    await adoptsNewestRules(market);
-    await answersAsReleased(market, 1);
-    await exportsAsReleased(market, "order-1");
-    await agree(market);
-  });
-
-  await t.test("the replies match on a replica that replayed the whole log", async () => {
-    await market.hold("order-2");
-    const directory = market.replicaDirectory("order-2");
-    for (const name of readdirSync(directory)) {
-      if (name.startsWith("orders.sqlite")) rmSync(join(directory, name));
-    }
-    await market.start("order-2");
-    await agree(market);
-    assert.deepEqual(timeline.of("order-2", "snapshot-installed"), []);
-    await exportsAsReleased(market, "order-2");
-  });
+  await t.test(
+    "the first release's data gives its recorded replies under its original rules version",
+    async () => {
+      assert.deepEqual(await rulesOf(market), [1, 1]);
+      await answersAsReleased(market, 1);
+      assert.deepEqual(await rulesOf(market), [1, 1]);
+    },
+  );
 
   await t.test(
-    "the replies match on a replica that lost all data and copied another replica's state",
+    "the first release's data gives its recorded replies after the market adopts the newest rules version",
+    async () => {
+      held.release();
+      await market.start("order-1");
+      await adoptsNewestRules(market);
+      await answersAsReleased(market, 1);
+      await exportsAsReleased(market, "order-1");
+      await agree(market);
+    },
+  );
+
+  await t.test(
+    "a replica that rebuilds its database from the first release's log exports the same orders as that release",
+    async () => {
+      await market.hold("order-2");
+      const directory = market.replicaDirectory("order-2");
+      for (const name of readdirSync(directory)) {
+        if (name.startsWith("orders.sqlite")) rmSync(join(directory, name));
+      }
+      await market.start("order-2");
+      await agree(market);
+      assert.deepEqual(timeline.of("order-2", "snapshot-installed"), []);
+      await exportsAsReleased(market, "order-2");
+    },
+  );
+
+  await t.test(
+    "a replica that lost all data and copied another replica's state exports the same orders as the first release",
     async () => {
       await market.hold("order-2");
       await outgrow(market);
@@ -124,17 +139,23 @@ test("data of the first release opens completely and gives its recorded replies"
     },
   );
 
-  await t.test("the replies match after a restart", async () => {
-    await market.stop();
-    await market.up();
-    await answersAsReleased(market, 1);
-    await agree(market);
-  });
+  await t.test(
+    "the first release's data gives its recorded replies after the upgraded market restarts",
+    async () => {
+      await market.stop();
+      await market.up();
+      await answersAsReleased(market, 1);
+      await agree(market);
+    },
+  );
 
-  await t.test("features of later releases work on the upgraded data", async () => {
-    await useLaterFeatures(market);
-    await agree(market);
-    const { stdout } = await market.run("export", "order-1");
-    assert.doesNotMatch(stdout, /c-7|basket-17/);
-  });
+  await t.test(
+    "features of later releases, such as holds and returns, work on data upgraded from the first release",
+    async () => {
+      await useLaterFeatures(market);
+      await agree(market);
+      const { stdout } = await market.run("export", "order-1");
+      assert.doesNotMatch(stdout, /c-7|basket-17/);
+    },
+  );
 });

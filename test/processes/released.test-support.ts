@@ -1,4 +1,7 @@
-/** The data of released versions in test/released, and the replies that it must give. */
+/**
+ * Helpers that unpack the data of released versions from test/released, and check a market's replies against those
+ * recorded at the release.
+ */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync } from "node:fs";
@@ -57,19 +60,25 @@ function pickExpectedFields(expected: unknown, given: unknown): unknown {
   );
 }
 
-/** A page of changes may end early at its time limit, and its `next` never exceeds the market's newest position. */
+/**
+ * Reads the change feed up to the end of the recorded page, and compares the changes. That may take several requests,
+ * because a page can end early at its time limit, and its `next` never exceeds the market's newest position.
+ */
 async function assertChanges(url: string, expected: ReleasedPage): Promise<void> {
   const changes: unknown[] = [];
   for (let after = 0; after < Number(expected.next); ) {
     const { data, next } = JSON.parse((await call(`${url}&after=${after}`)).body);
-    // A restore adds later changes: it pauses the sales.
+    // Ignore changes after the recorded page. A restore adds some, because it pauses the sales.
     changes.push(...data.filter(({ position }: { position: number }) => position <= Number(expected.next)));
     after = Number(next);
   }
   assert.deepEqual(pickExpectedFields(expected.data, changes), expected.data, url);
 }
 
-/** A search by status ends when its time is up, so this compares all orders down to where the released page ended. */
+/**
+ * Repeats a recorded search of orders by status, and compares the results. A page of results can end early at its time
+ * limit, so this keeps paging down to the order number where the recorded page ended.
+ */
 async function assertSearch(url: string, expected: ReleasedPage): Promise<void> {
   const lowest = Number(expected.next ?? 0);
   const orders: unknown[] = [];

@@ -1,6 +1,6 @@
 /**
- * The data directories, backups and archives of releases must open completely, and their public interfaces must still
- * exist.
+ * Tests that the data directories, backups and archives of released versions can still be opened without loss, and that
+ * those versions' public interfaces still exist.
  */
 
 import assert from "node:assert/strict";
@@ -39,22 +39,26 @@ async function restored(t: TestContext, backup: string): Promise<Market> {
 async function opensWhole(t: TestContext, format: Format, rules: number): Promise<void> {
   const held = { release: (): void => undefined };
   const market = await startMarket(t, {
-    // released-1.test.ts runs with a catalog process at every depth.
+    // Start a catalog process only in the full test run. released-1.test.ts covers catalogs in every run.
     catalogs: isFullDepth ? 1 : 0,
     prepare: (data) => {
       unpack(format, data);
-      // Keep one replica from starting. Its supported rules are then unknown, so the market cannot adopt newer rules.
+      // Lock one replica's directory so that it cannot start. The market then does not know which rules versions that
+      // replica supports, and cannot upgrade.
       Object.assign(held, lockDirectory(join(data, "order-1")));
     },
   });
 
-  await t.test("the recorded replies match under the release's own rules", async () => {
-    await answersAsReleased(market, format);
-    assert.deepEqual(await rulesOf(market), [rules, rules]);
-  });
+  await t.test(
+    "a released version's data gives its recorded replies under its original rules version",
+    async () => {
+      await answersAsReleased(market, format);
+      assert.deepEqual(await rulesOf(market), [rules, rules]);
+    },
+  );
 
   await t.test(
-    "the recorded replies match under the newest rules, even on a replica that lost its database",
+    "a released version's data gives its recorded replies under the newest rules version, after one replica has lost its database",
     async () => {
       rmSync(join(market.replicaDirectory("order-1"), "orders.sqlite"));
       held.release();
@@ -67,14 +71,17 @@ async function opensWhole(t: TestContext, format: Format, rules: number): Promis
   );
 
   if (format === 7)
-    await t.test("the release's returns, refunds and cancellations show their refunded tax", async () => {
-      const { body } = await call(`${market.url}/reports/sales?from=2026-12-27&to=2026-12-27`);
-      const taxes = [{ included: true, collectedMinor: 638, refundedMinor: 513, netMinor: 125 }];
-      assert.deepEqual(JSON.parse(body).data?.total.taxes, taxes, body);
-    });
+    await t.test(
+      "the sales report includes the tax refunded by returns, refunds and cancellations in a released version's data",
+      async () => {
+        const { body } = await call(`${market.url}/reports/sales?from=2026-12-27&to=2026-12-27`);
+        const taxes = [{ included: true, collectedMinor: 638, refundedMinor: 513, netMinor: 125 }];
+        assert.deepEqual(JSON.parse(body).data?.total.taxes, taxes, body);
+      },
+    );
 
   await t.test(
-    "all of the release's routes, subcommands, flags, metrics and client methods still exist",
+    "all routes, subcommands, flags, metrics and client methods of a released version still exist",
     async () => {
       const surface = JSON.parse(readFileSync(releasedFile(format, "surface.json"), "utf8"));
       const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body);
@@ -106,15 +113,17 @@ for (const { format, rules } of [
   { format: "7-stocks", rules: 9 },
   { format: 8, rules: 10 },
 ] as const) {
-  // The standard depth opens the other directory of format 7, and the archive of this one.
+  // The standard test run skips this data directory. It still opens the other directory of format 7, and restores the
+  // "7-stocks" archive.
   if (format === "7-stocks" && !isFullDepth) continue;
-  test(`a data directory of format ${format} opens completely and gives its recorded replies`, (t) =>
+  test(`a data directory written in the released format ${format} can still be opened, and gives its recorded replies`, (t) =>
     opensWhole(t, format, rules));
 }
 
-// The standard depth restores one market of each format. An archive begins with a backup.
+// The standard test run restores only format 2 here. The archive tests below cover the later formats, because an
+// archive begins with a backup.
 for (const format of isFullDepth ? ([2, 6, 7, "7-stocks", 8] as const) : [2]) {
-  test(`a backup of format ${format} is restored completely`, async (t) => {
+  test(`a market restored from a backup in the released format ${format} gives its recorded replies`, async (t) => {
     const backup = join(temporaryDirectory(t), "market.backup");
     writeFileSync(backup, gunzipSync(readFileSync(releasedFile(format, "market.backup.gz"))));
     const market = await restored(t, backup);
@@ -124,7 +133,7 @@ for (const format of isFullDepth ? ([2, 6, 7, "7-stocks", 8] as const) : [2]) {
 }
 
 for (const format of isFullDepth ? ([6, 7, "7-stocks", 8] as const) : ([6, "7-stocks", 8] as const)) {
-  test(`an archive of format ${format} is restored completely`, async (t) => {
+  test(`a market restored from an archive in the released format ${format} gives its recorded replies`, async (t) => {
     const archive = join(temporaryDirectory(t), "archive");
     unpack(format, archive, "archive.tar.gz");
     const market = await restored(t, archive);
@@ -134,7 +143,7 @@ for (const format of isFullDepth ? ([6, 7, "7-stocks", 8] as const) : ([6, "7-st
 }
 
 for (const format of isFullDepth ? ([1, 2, 6, 7, "7-stocks", 8] as const) : [1]) {
-  test(`a stopped replica of format ${format} is backed up as it is`, async (t) => {
+  test(`backing up a stopped replica of the released format ${format} leaves its database unchanged, and the backup can be restored`, async (t) => {
     const [data, backup] = ["data", "backup"].map((name) => join(temporaryDirectory(t), name)) as [
       string,
       string,

@@ -1,6 +1,7 @@
 /**
- * Access control for the console. Each request of the page sends a token, which is in the fragment of the page's address:
- * browsers never send fragments to a server. There are no cookies, which a browser would add to requests of other pages.
+ * Access control for the console. The page reads a token from its URL fragment, which browsers never send to a server,
+ * and sends it with each API request. The console uses no cookies, because a browser would also attach them to requests
+ * from other sites.
  */
 import { timingSafeEqual } from "node:crypto";
 import type { IncomingMessage } from "node:http";
@@ -8,8 +9,8 @@ import type { IncomingMessage } from "node:http";
 const loopbackNames: ReadonlySet<string> = new Set(["127.0.0.1", "localhost", "[::1]"]);
 
 /**
- * Whether the request's `Host` is a loopback name, and its `Origin`, if any, matches. Another name may belong to a page that resolves it to
- * this machine to get past the browser's same-origin policy (DNS rebinding).
+ * Whether the request's `Host` is a loopback name, and its `Origin`, if any, matches that host. This prevents DNS
+ * rebinding, in which another site resolves its own name to this machine to get past the browser's same-origin policy.
  */
 export function hasLoopbackHostAndOrigin({ headers: { host = "", origin } }: IncomingMessage): boolean {
   const name = host.replace(/:\d+$/, "");

@@ -1,6 +1,6 @@
 /**
- * Remembers when each replica reported a position as applied, for as long as the console watches. Replicas report
- * commits at most ten times a second, so each recorded time is an upper bound.
+ * Records when each replica reported having applied a position, while the console is watching the market. Replicas
+ * report commits at most ten times a second, so the real commit may have been earlier than the recorded time.
  */
 export interface CommitTime {
   readonly process: string;
@@ -12,7 +12,9 @@ interface Report extends CommitTime {
   readonly position: number;
 }
 
-/** This holds about an hour of reports from three idle replicas, or a few minutes under load. */
+/**
+ * How many commit reports are kept: about an hour's worth from three idle replicas, or a few minutes' worth under load.
+ */
 const reportsMax = 12_000;
 
 export class CommitTimes {
@@ -23,7 +25,10 @@ export class CommitTimes {
     if (this.#reports.length > 2 * reportsMax) this.#reports = this.#reports.slice(-reportsMax);
   }
 
-  /** Returns each replica's first report that includes this position. The list is empty if the position predates the reports. */
+  /**
+   * Returns the time at which each replica first reported reaching `position`. Omits replicas that had already reached
+   * it in their oldest kept report.
+   */
   timesOf(position: number): readonly CommitTime[] {
     const first = new Map<string, Report>();
     const wasBelow = new Set<string>();

@@ -1,7 +1,7 @@
 /**
- * Starts the console's process on demand. The supervisor listens, starts the process at the first connection, and
- * passes every connection on. So `up` starts as fast as without a console, and an unwatched market needs no extra
- * process. The process exits by itself when it was not used for a while.
+ * Starts the console's process on demand. The supervisor listens on the console's port, starts the process at the first
+ * connection, and hands every connection to it. So the console does not slow down `up`, and needs no process until
+ * somebody opens it. The console process exits by itself after it has been idle for a while.
  */
 
 import { type ChildProcess, spawn } from "node:child_process";
@@ -16,7 +16,7 @@ export const connectionMessage = "connection";
 /** How to start the console process. */
 export interface ConsoleProgram {
   readonly command: readonly string[];
-  /** Variables to add to the environment of this process. */
+  /** Environment variables for the console process, in addition to those that it inherits. */
   readonly environment: Readonly<Record<string, string>>;
 }
 
@@ -36,7 +36,7 @@ export class ConsolePort {
     server.on("connection", (socket) => this.#accept(socket));
   }
 
-  /** Listens on `port` or, if that is taken, on any free one. */
+  /** Listens on `port`, or on any free port if `port` is in use. */
   static async open(port: number, program: ConsoleProgram): Promise<ConsolePort> {
     const server = createServer({ pauseOnConnect: true });
     await listen(server, { host, port })

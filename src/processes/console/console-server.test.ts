@@ -9,7 +9,10 @@ import { LiveMarket } from "./live-market.ts";
 const token = "secret";
 const rights = { control: false, lab: false };
 
-/** Returns a function that sends a request, and resolves to the status and body of the reply. */
+/**
+ * Starts a console server with a fake market. Returns a function that sends a request to the console, and resolves to
+ * the reply's status, headers and body.
+ */
 async function serve(
   t: TestContext,
   asked: string[],
@@ -82,13 +85,13 @@ test("a read-only console refuses changes and fault injection", async (t) => {
   assert.deepEqual(asked, ["POST orders"]);
 });
 
-test("the page can tell the console's refusal of a change from a proxy's error", async (t) => {
+test("the console's refusals use Bazaar's error format, so the page can distinguish them from a proxy's errors", async (t) => {
   const send = await serve(t, []);
   const { status, text } = await send("/api/market/orders", {}, "POST");
   assert.ok(isBazaarError(JSON.parse(text).error, status), text);
 });
 
-test("a proxied request cannot leave the market's /api path, where reads have no side effects", async (t) => {
+test('the console does not forward a request whose path uses ".." to escape the market\'s /api prefix', async (t) => {
   const asked: string[] = [];
   const send = await serve(t, asked);
   for (const path of ["../buy", "%2e%2e/buy", "..\\buy", "orders/../../buy?q=a"])
@@ -96,7 +99,7 @@ test("a proxied request cannot leave the market's /api path, where reads have no
   assert.deepEqual(asked, []);
 });
 
-test("the console never proxies requests for keys, access, webhooks or erasure, whatever its rights", async (t) => {
+test("the console never forwards requests that manage API keys, access or webhooks, or that erase customers", async (t) => {
   const managing = [
     ...["GET -/keys", "POST -/keys", "DELETE keys/7", "POST keys/7/resume", "GET orders/../-/keys"],
     ...[
@@ -130,7 +133,7 @@ test("the console never proxies requests for keys, access, webhooks or erasure, 
   }
 });
 
-test("an oversized body is refused instead of being forwarded empty", async (t) => {
+test("the console refuses a request body over 64 MiB with 413, and does not forward the request", async (t) => {
   const asked: string[] = [];
   const send = await serve(t, asked, true);
   const small = Buffer.alloc(5 * 1024 * 1024);
@@ -142,13 +145,13 @@ test("an oversized body is refused instead of being forwarded empty", async (t) 
   assert.deepEqual(asked, ["POST stocks/import"]);
 });
 
-test("a downloaded export keeps its byte order mark", async (t) => {
+test("a CSV export downloaded through the console keeps its byte order mark", async (t) => {
   const send = await serve(t, [], false, () => new Response("\ufeffname\r\nBrötchen\r\n"));
   const { text } = await send("/api/market/stocks?format=csv", { authorization });
   assert.equal(text, "\ufeffname\r\nBrötchen\r\n");
 });
 
-test("the console does not serve files by their paths", async (t) => {
+test("the console answers 404 to requests for source files and build output", async (t) => {
   const send = await serve(t, []);
   for (const path of ["/src/ui/console/main.tsx", "/dist/office.html", "/../package.json"]) {
     const { status, headers } = await send(path);

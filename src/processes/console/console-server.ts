@@ -1,6 +1,7 @@
 /**
- * The HTTP server of the console: the page, one stream of frames for each tab, and requests to the market.
- * It changes nothing unless its rights allow that, whatever the page asks for.
+ * The console's HTTP server. It serves the page, streams live updates (frames) to each browser tab, and proxies
+ * requests to the market. The server itself refuses changes that the console's rights (`--control`, `--lab`) do not
+ * allow, whatever the page sends.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Frame, Rights } from "../../ui/model/frames.ts";
@@ -10,13 +11,16 @@ import type { LiveMarket } from "./live-market.ts";
 import { BodyTooLarge, isAllowedConsoleCall, proxyToMarket, readBody } from "./market-proxy.ts";
 import { consolePage, playgroundPage, recordingPage } from "./pages.ts";
 
-/** Handles a request that `--lab` enables, and returns its JSON reply. Throws an `Error` whose message the page shows. */
+/**
+ * Handles a fault-injection request (`--lab` only), and returns its JSON reply. On failure it throws an `Error`, whose
+ * message the page shows.
+ */
 export type LabRequest = (path: string, body: unknown) => Promise<unknown>;
 
 export interface ConsoleServerOptions {
   readonly token: string;
   readonly rights: Rights;
-  /** The resource name of the market's items in API paths. */
+  /** The path segment under which the API serves the market's items, such as `stocks`. */
   readonly resource: string;
   readonly live: LiveMarket;
   readonly market: MarketRequest;
@@ -26,13 +30,18 @@ export interface ConsoleServerOptions {
   readonly lab?: LabRequest | undefined;
 }
 
-/** A tab with more unsent bytes than this is disconnected. It then reconnects. */
+/**
+ * A browser tab is disconnected when more than this many bytes are waiting to be sent to it. The page then reconnects.
+ */
 const unsentBytesMax = 8 * 1024 * 1024;
 const heartbeatIntervalMs = 10_000;
 
-/** Each screen has a path of its own. */
+/** Matches the URL paths of the console's screens. All of them are served by the same single-page app. */
 const screenPath = /^(\/sell)?\/[a-z-]*(\/\d+)?$/;
-/** The page adds its own content security policy, which allows only its script and its style. */
+/**
+ * The content security policy header for the HTML page. The page adds a policy of its own, which allows only its own
+ * script and style.
+ */
 const pagePolicy = "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 function sendJson(response: ServerResponse, status: number, body: unknown): void {
@@ -41,7 +50,10 @@ function sendJson(response: ServerResponse, status: number, body: unknown): void
   response.end(JSON.stringify(body));
 }
 
-/** Without a `reason`, the page would assume that a proxy sent the error, and that the outcome is unknown. */
+/**
+ * Sends an error in Bazaar's format. Without the `reason` field, the page would take it for a proxy's error, and treat
+ * the request's outcome as unknown.
+ */
 const sendError = (response: ServerResponse, status: number, message: string): void =>
   sendJson(response, status, { error: { code: status, reason: "console-error", message } });
 

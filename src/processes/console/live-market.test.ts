@@ -9,7 +9,7 @@ import { ControlServer } from "../supervisor/control/control-server.ts";
 import { writeSupervisorFile } from "../supervisor/data-directory/supervisor-file.ts";
 import { LiveMarket } from "./live-market.ts";
 
-/** Starts a fake supervisor for the data directory, which only answers status requests. */
+/** Starts a fake supervisor for the data directory. It answers only status requests. */
 async function startSupervisor(directory: string): Promise<ControlServer> {
   const socket = join(directory, "control.sock");
   const server = await ControlServer.open(socket, {
@@ -20,7 +20,7 @@ async function startSupervisor(directory: string): Promise<ControlServer> {
   return server;
 }
 
-/** Returns a function that waits for the next frame of a kind. */
+/** Subscribes to `live`, and returns a function that waits for the next frame of a given kind. */
 function watch(t: TestContext, live: LiveMarket): (kind: Frame["kind"]) => Promise<void> {
   let wanted: { readonly kind: Frame["kind"]; readonly seen: () => void } | undefined;
   const leave = live.subscribe(({ kind }) => kind === wanted?.kind && wanted.seen());
@@ -32,7 +32,9 @@ function watch(t: TestContext, live: LiveMarket): (kind: Frame["kind"]) => Promi
   };
 }
 
-test("an open page sees a market stop and start again", { timeout: 20_000 }, async (t) => {
+test("an open console page is notified when the market stops, and again when it restarts", {
+  timeout: 20_000,
+}, async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-live-"));
   t.after(() => rmSync(directory, { recursive: true }));
   mkdirSync(join(directory, "logs"));

@@ -1,6 +1,6 @@
 /**
- * Follows a running market, and turns its status and events into frames for the page. Without a subscriber it neither
- * watches nor polls, so it puts no load on the market.
+ * Watches a running market, and turns its status and events into frames (update messages) for the console's page. While
+ * no page is subscribed, it neither watches nor polls, so it puts no load on the market.
  */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -14,7 +14,10 @@ import { askStatus, watchSupervisor } from "../supervisor/control/control-client
 import { CommitTimes } from "./commit-times.ts";
 import { OrderLatencyMeter, OrderRateMeter } from "./samples.ts";
 
-/** Formats events for display. Call it often: it postpones summaries of frequent events. */
+/**
+ * Formats events for display. Call `take` regularly, because frequent events are held back and returned later as a
+ * summary.
+ */
 export interface EventReader {
   add(event: TimelineEvent, nowMs: number): void;
   take(nowMs: number): readonly ShownEvent[];
@@ -26,7 +29,7 @@ export interface LiveMarketOptions {
   readonly first: Extract<Frame, { readonly kind: "market" }>;
   /** Creates an event reader. `cluster` is `undefined` when the reader is for past events. */
   readonly readEvents: (cluster: ClusterStatus | undefined) => EventReader;
-  /** The page `/metrics` of the market. Rejects if the market does not answer. */
+  /** Fetches the market's `/metrics` page. Rejects if the market does not answer. */
   readonly metrics: () => Promise<string>;
 }
 
@@ -34,7 +37,10 @@ type Listener = (frame: Frame) => void;
 
 const eventsEveryMs = 200;
 const statusEveryMs = 1_000;
-/** Metrics are fetched less often than samples are taken: latencies change slowly, and `/metrics` queries every process. */
+/**
+ * `/metrics` is fetched only once per this many chart samples, because latencies change slowly, and each fetch queries
+ * every process.
+ */
 const metricsEverySamples = 2;
 const unfollowAfterMs = 10_000;
 /** The interval at which a stopped market is checked for a restart. */
@@ -63,7 +69,7 @@ export class LiveMarket {
   /** The latest frame of each kind, for the kinds where a new frame supersedes the previous one. */
   readonly #latest = new Map<Frame["kind"], Frame>();
   #retained: Frame[] = [];
-  /** Set while the market is watched. */
+  /** Aborting this stops watching the market. It is `undefined` while the market is not being watched. */
   #stop: AbortController | undefined;
   #unfollow: NodeJS.Timeout | undefined;
 
@@ -83,7 +89,10 @@ export class LiveMarket {
     };
   }
 
-  /** Stops following only after a delay, so that a page reload leaves no gap in the data. */
+  /**
+   * Stops watching the market after a delay, unless a page has subscribed again. The delay keeps a page reload from
+   * leaving a gap in the charts.
+   */
   #unfollowLater(): void {
     clearTimeout(this.#unfollow);
     this.#unfollow = setTimeout(() => {
@@ -99,7 +108,7 @@ export class LiveMarket {
     return orders.findLast((order) => order.number === number);
   }
 
-  /** Past events as the page shows them. */
+  /** Formats logged events for display on the console's page. */
   describe(events: readonly TimelineEvent[]): readonly ShownEvent[] {
     const reader = this.#options.readEvents(undefined);
     for (const event of events) reader.add(event, 0);
@@ -151,7 +160,10 @@ export class LiveMarket {
     if (events.length > 0) this.publish({ kind: "events", at: events.at(-1)?.at ?? 0, events });
   }
 
-  /** Fills in the order rate for the unwatched period from a replica's database. Past latencies are not stored. */
+  /**
+   * Publishes order-rate samples for the time when the console was not watching, computed from a replica's database.
+   * They have no latencies, which are not stored.
+   */
   #publishPastOrderRate(): void {
     const known = this.#retained.findLast(({ kind }) => kind === "sample")?.at ?? 0;
     const now = Date.now();
@@ -182,7 +194,10 @@ export class LiveMarket {
     }
   }
 
-  /** Resolves when the market has stopped or does not run, or when `stop` is aborted. */
+  /**
+   * Publishes the market's status and events. Resolves when the market stops, if it is not running, or when `stop` is
+   * aborted.
+   */
   async #watch(stop: AbortSignal, isFirst: boolean): Promise<void> {
     const { directory } = this.#options;
     const timers: NodeJS.Timeout[] = [];
@@ -190,7 +205,8 @@ export class LiveMarket {
       if (isFirst) this.#publishPastEvents();
       const cluster = await askStatus(directory);
       if (stop.aborted) return;
-      // The history of a stopped market does not change, so it is read again only now.
+      // After a restart, reread the logged events only now that the market answers: they did not change while it was
+      // stopped.
       if (isFirst) this.#publishPastOrderRate();
       else this.#publishPastEvents();
       const reader = this.#options.readEvents(cluster);
@@ -215,7 +231,7 @@ export class LiveMarket {
         { stop },
       );
     } catch {
-      // The supervisor has stopped between two requests.
+      // The supervisor is not running, or has just stopped. `#follow` tries again later.
     } finally {
       for (const timer of timers) clearInterval(timer);
     }
@@ -224,11 +240,14 @@ export class LiveMarket {
   #publishEvents(events: readonly ShownEvent[], pollStatus: () => Promise<void>): void {
     if (events.length === 0) return;
     this.publish({ kind: "events", at: events.at(-1)?.at ?? Date.now(), events });
-    // Show the new state at once, and not only at the next poll.
+    // After a notable event, fetch the cluster status at once instead of waiting for the next poll.
     if (events.some(({ tone }) => tone !== "quiet")) void pollStatus();
   }
 
-  /** Returns a function that publishes the status and, once in each period, a sample. */
+  /**
+   * Returns a function that fetches and publishes the cluster status. About once a second, it also publishes a sample
+   * of order rate and latency.
+   */
   #createStatusPoller(flow: OrderRateMeter): () => Promise<void> {
     const latency = new OrderLatencyMeter();
     let sampledAt = 0;
@@ -253,7 +272,7 @@ export class LiveMarket {
         }
         this.publish({ kind: "sample", at, sample: { ...flow.take(at, replicas.length > 0), ...latencies } });
       } catch {
-        // The watcher notices when the supervisor has stopped.
+        // Skip this poll. If the supervisor has stopped, `#watch` notices that.
       } finally {
         isPolling = false;
       }

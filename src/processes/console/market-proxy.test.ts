@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isAllowedConsoleCall } from "./market-proxy.ts";
 
-test("the console forwards every call of the order page, but no call that manages access", () => {
+test("the console's allowlist includes the calls that the order page makes, and excludes calls that manage API keys or access", () => {
   for (const action of ["cancel", "return", "refunds", "exchange", "fulfillments", "fulfillments/cancel"])
     assert.ok(isAllowedConsoleCall("POST", `-/orders/7/${action}`, "stocks"), action);
   assert.ok(isAllowedConsoleCall("PATCH", "-/orders/7", "stocks"));

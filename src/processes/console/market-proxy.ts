@@ -8,7 +8,7 @@ import { pipeline } from "node:stream/promises";
 import type { TimedOrder } from "../../ui/model/frames.ts";
 import type { MarketRequest } from "../supervisor/control/running-market.ts";
 
-/** The market accepts files of this size for imports. */
+/** The maximum size of a request body. It equals the largest import file that the market accepts. */
 const bodyBytesMax = 64 * 1024 * 1024;
 /** The timeout for reads. A paused front-end accepts requests but never answers them. */
 const readTimeoutMs = 5_000;
@@ -31,7 +31,7 @@ export async function readBody(request: IncomingMessage): Promise<Buffer> {
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.length;
-    // Keep reading an oversized body, because a browser shows the refusal only after it has sent everything.
+    // Keep reading an oversized body, because a browser shows the error response only after it has sent the whole body.
     if (size > bodyBytesMax) chunks.length = 0;
     else chunks.push(chunk);
   }
@@ -42,7 +42,10 @@ export async function readBody(request: IncomingMessage): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** The order in a reply to `POST /orders`, with the time that its client waited. */
+/**
+ * Extracts the order from a reply to `POST /orders`, and adds the request's timing. Returns `undefined` if the reply
+ * cannot be parsed.
+ */
 function timedOrder(text: string, sentAt: number, tookMs: number): TimedOrder | undefined {
   try {
     const { data } = JSON.parse(text) as { data: { number: number; name?: string; quantity?: number } };
@@ -53,12 +56,16 @@ function timedOrder(text: string, sentAt: number, tookMs: number): TimedOrder | 
   }
 }
 
-/** Anyone who knows a hold's full id can confirm the hold, so a read-only console must not reveal the id. */
+/**
+ * Truncates the hold ids in `text`. Anyone who knows a hold's full id can confirm the hold, so a read-only console must
+ * not reveal it.
+ */
 const withoutHoldIds = (text: string): string => text.replaceAll(/"([0-9a-f]{8})[0-9a-f]{24}"/g, '"$1…"');
 
 /**
- * Whether this call is on the console's allowlist. The console's token could also manage keys, access and webhooks, and outside
- * `/api` some dialects place orders by GET. The list has complete routes, because a market's items may be called `keys`.
+ * Whether this API call is on the console's allowlist. The list is needed because the console's token could also manage
+ * API keys, access and webhooks, and because outside `/api` some dialects place orders by GET. It matches whole routes
+ * and not single words, because a market may name its item resource `keys`.
  */
 export function isAllowedConsoleCall(method: string | undefined, path: string, resource: string): boolean {
   const calls: Readonly<Record<string, string>> = {
@@ -74,7 +81,10 @@ export function isAllowedConsoleCall(method: string | undefined, path: string, r
 
 const isCsvExport = (path: string): boolean => /[?&]format=csv\b/.test(path);
 
-/** Ends a read when the page no longer waits for it, or after `readTimeoutMs`. Saving a large table may take longer. */
+/**
+ * Returns a signal that aborts a GET when the page disconnects, or after `readTimeoutMs`. CSV exports have no timeout,
+ * because a large one may take longer.
+ */
 function readAbortSignal(path: string, response: ServerResponse): AbortSignal {
   const closed = new AbortController();
   response.once("close", () => closed.abort());
@@ -108,7 +118,8 @@ export async function proxyToMarket(
   const started = performance.now();
   const signal = method === "GET" ? readAbortSignal(path, response) : undefined;
   if (method === "GET" && isCsvExport(path) && !/^(-\/)?changes/.test(path)) {
-    // Stream the export, which may not fit in memory. Only exports of stock movements contain hold ids.
+    // Stream the export, which may not fit in memory. Exports of stock movements (`changes`) are not streamed, because
+    // they alone contain hold ids to hide.
     const reply = await market(path, { headers, ...(signal !== undefined && { signal }) });
     response.writeHead(reply.status, { "content-type": reply.headers.get("content-type") ?? "" });
     return await pipeline(reply.body ?? [], response);

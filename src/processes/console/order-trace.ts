@@ -9,7 +9,9 @@ import { askStatus } from "../supervisor/control/control-client.ts";
 import type { MarketRequest } from "../supervisor/control/running-market.ts";
 import type { LiveMarket } from "./live-market.ts";
 
-/** Searching a larger log would keep the console busy for seconds. */
+/**
+ * The largest replica log that the console searches for an order. A larger one would keep the console busy for seconds.
+ */
 const searchedBytesMax = 48 * 1024 * 1024;
 
 /** The timeout for API calls. A paused front-end accepts requests but never answers them. */
@@ -65,7 +67,10 @@ async function searchLog(directory: string, number: number): Promise<LogSearchRe
   return isComplete ? found : "The log was compacted, so the entry of an order cannot be found.";
 }
 
-/** Throws an `Error` with a message for the user. */
+/**
+ * Collects an order's log entry, commit times and surrounding events for the trace page. On failure it throws an
+ * `Error` with a message for the user.
+ */
 export async function traceOrder(
   directory: string,
   market: MarketRequest,
@@ -78,7 +83,8 @@ export async function traceOrder(
   const log = await searchLog(directory, number);
   const found: LogSearchResult & { unknown?: string } =
     typeof log === "string" ? { repeats: 0, unknown: log } : log;
-  // The reply about a cancelled order has the position of its cancellation.
+  // For a cancelled order, the `bazaar-position` header gives the position of the cancellation, and not of the order
+  // itself.
   const shown = body.data.status === "cancelled" ? undefined : Number(reply.headers.get("bazaar-position"));
   const position = found.position ?? shown;
   const timing = live.orderTiming(number);

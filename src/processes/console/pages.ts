@@ -14,13 +14,19 @@ async function readPage(name: string): Promise<string> {
 
 export const consolePage = (): Promise<string> => readPage("console.html");
 
-/** The lessons link to the playground's stories. scripts/playground/build.ts builds this page. */
+/**
+ * Reads the playground's page, which the console serves because the lessons link to it. scripts/playground/build.ts
+ * builds it.
+ */
 export const playgroundPage = (): Promise<string> => readPage("playground.html");
 
-/** One file that replays a recording without a server, to attach to an incident. */
+/**
+ * Returns a self-contained HTML file that replays a recording without a server, for example to attach to an incident
+ * report.
+ */
 export async function recordingPage(recording: Recording): Promise<string> {
   const html = await readPage("recording.html");
-  // No text in the recording may end the script element.
+  // Escape "<", so that text in the recording cannot close the <script> element.
   const json = JSON.stringify(recording).replaceAll("<", "\\u003c");
   const end = html.lastIndexOf("</head>");
   return `${html.slice(0, end)}<script type="application/json" id="recording">${json}</script>\n${html.slice(end)}`;

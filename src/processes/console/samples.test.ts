@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { OrderLatencyMeter, OrderRateMeter } from "./samples.ts";
 
-test("the order rate comes from the replicas' reports, and is unknown without a report", () => {
+test("the order rate is computed from the order totals that replicas report, and is null when no replica reports", () => {
   const flow = new OrderRateMeter();
   flow.recordTotal(100, 1_000);
   assert.equal(flow.take(1_000, true).ordersPerSecond, null, "one report gives no rate");
@@ -12,7 +12,7 @@ test("the order rate comes from the replicas' reports, and is unknown without a 
   assert.equal(flow.take(4_000, false).ordersPerSecond, null);
 });
 
-test("a pause counts as a gap only while orders arrive steadily", () => {
+test("a pause between orders is reported as a gap only if orders were arriving steadily before it", () => {
   const flow = new OrderRateMeter();
   flow.recordTotal(1, 0);
   flow.take(0, true);

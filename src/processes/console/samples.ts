@@ -1,16 +1,20 @@
 /**
- * Measures a running market from its events and metrics. Pure: times and texts are arguments.
+ * Computes the console's chart samples from a running market's events and metrics. It reads no clock and does no I/O:
+ * times and metrics are passed in.
  *
- * The rate and the gaps come from the replicas' reports of commits, latencies from the histograms of the front-ends.
- * What could not be measured is `null`, never zero.
+ * The order rate and the gaps between orders come from the replicas' commit reports. Latencies come from the
+ * front-ends' histograms. A value that could not be measured is `null`, never zero.
  */
 import type { Sample } from "../../ui/model/frames.ts";
 
-/** Below this rate (orders a second), a pause between two orders says nothing about the market. */
+/**
+ * The minimum rate, in orders per second, at which a pause between two orders is reported as a gap. At lower rates,
+ * pauses are normal.
+ */
 const steadyRate = 5;
 
 export class OrderRateMeter {
-  /** The number of all orders, as last reported. */
+  /** The total number of orders in the market, as last reported by a replica. */
   #total: number | undefined;
   #totalBefore: number | undefined;
   #lastAt: number | undefined;
@@ -26,7 +30,10 @@ export class OrderRateMeter {
     this.#lastAt = at;
   }
 
-  /** Ends a sampling period. `isKnown` is whether any replica reported during the period. */
+  /**
+   * Ends a sampling period, and returns its order rate and its longest gap between orders. `isKnown` is whether any
+   * replica reported during the period.
+   */
   take(at: number, isKnown: boolean): Pick<Sample, "at" | "ordersPerSecond" | "gapMs"> {
     const [total, before, since] = [this.#total, this.#totalBefore, this.#sampledAt];
     const gapMs = this.#gapMs;
@@ -38,18 +45,21 @@ export class OrderRateMeter {
     }
     const rate = ((total - before) * 1_000) / Math.max(1, at - since);
     const isSteady = this.#rateBefore >= steadyRate;
-    // The rate is remembered for some periods, so that the pause of a failover is still measured when it ends.
+    // Let the remembered rate decay slowly. Traffic then still counts as steady when a failover ends, so the failover's
+    // pause is reported.
     this.#rateBefore = Math.max(rate, this.#rateBefore * 0.8);
     return { at, ordersPerSecond: rate, gapMs: isSteady && gapMs > 0 ? gapMs : null };
   }
 }
 
-/** The cumulative counts of one histogram by upper bound in milliseconds, ascending. */
+/**
+ * One latency histogram: maps each bucket's upper bound in milliseconds to its cumulative count, in ascending order.
+ */
 type Buckets = ReadonlyMap<number, number>;
 
 const durationBucketPattern = /^bazaar_http_request_duration_seconds_bucket\{(.*)\} (\d+)$/;
 
-/** The histograms for orders in a page of `/metrics`, by process. */
+/** Parses the latency histograms of `POST /orders` from the text of `/metrics`, keyed by process name. */
 function orderBuckets(metrics: string): ReadonlyMap<string, Buckets> {
   const found = new Map<string, Map<number, number>>();
   for (const line of metrics.split("\n")) {
@@ -64,7 +74,10 @@ function orderBuckets(metrics: string): ReadonlyMap<string, Buckets> {
   return found;
 }
 
-/** The duration that this share of all requests did not exceed, interpolated within its bucket. */
+/**
+ * Estimates a latency percentile from cumulative bucket counts, by linear interpolation within the bucket. `share` is a
+ * fraction, such as 0.99.
+ */
 function percentile(counts: readonly (readonly [number, number])[], share: number): number | null {
   const total = counts.at(-1)?.[1] ?? 0;
   if (total === 0) return null;
@@ -79,11 +92,14 @@ function percentile(counts: readonly (readonly [number, number])[], share: numbe
   return lower;
 }
 
-/** The latencies of orders between two pages of `/metrics`. */
+/** Computes the latency percentiles of the orders placed between two scrapes of `/metrics`. */
 export class OrderLatencyMeter {
   #before: ReadonlyMap<string, Buckets> | undefined;
 
-  /** Returns the latencies since the previous call. `metrics` is `undefined` if the market did not answer; then there are none. */
+  /**
+   * Returns the p50 and p99 latencies since the previous call. Both are `null` if `metrics` is `undefined`, which means
+   * that the market did not answer.
+   */
   take(metrics: string | undefined): Pick<Sample, "p50Ms" | "p99Ms"> {
     const before = this.#before;
     const now = metrics === undefined ? undefined : orderBuckets(metrics);

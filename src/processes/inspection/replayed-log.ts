@@ -1,8 +1,8 @@
 /**
- * Reads a replica's log with the outcome of each command. The log does not store outcomes, so the commands are
- * replayed from the first entry through an empty market in memory. If the log was compacted, its beginning is
- * missing, and only the commands are known. To save memory the replay keeps only the rows that later commands read, so
- * the log is read twice.
+ * Reads a replica's log with the outcome of each command. The log does not store outcomes, so the commands are replayed
+ * from the first entry against an empty in-memory market. If the log was compacted, its beginning is missing, so the
+ * commands are returned without outcomes. The log is read twice: the first pass finds the rows that commands read, so
+ * that the replay can save memory by keeping only those rows.
  */
 
 import { join } from "node:path";
@@ -21,7 +21,7 @@ export interface ReplayedEntry {
   readonly term: number;
   /** Whether the replica knows that this entry is committed. */
   readonly committed: boolean;
-  /** The new members of the group, if the entry changes them. */
+  /** The new members of the Raft group, if this entry is a membership change. */
   readonly members: Membership | undefined;
   /** The entry's commands, or `null` for a new leader's no-op entry and for a membership change. */
   readonly batch: Batch<Command> | null;
@@ -33,7 +33,10 @@ export interface ReplayedEntry {
 class Replay {
   readonly #market: Market = emptyMarket();
   readonly #rowCache: StoredRowCache;
-  /** The last entry that can be applied: the rows that later entries read were not collected. */
+  /**
+   * The index of the last entry that can be replayed. The first pass ended there, so rows needed by later entries are
+   * not kept.
+   */
   readonly through: number;
 
   /** `needed` lists the rows that the entries up to `through` read. */
@@ -42,7 +45,10 @@ class Replay {
     this.through = through;
   }
 
-  /** Call this for every entry in order, beginning with the first. */
+  /**
+   * Applies one entry's commands and returns their replies. Call it for every entry in log order, beginning with the
+   * first.
+   */
   apply(batch: Batch<Command>): readonly Reply[] {
     const { replies, rows } = apply(this.#market, batch, this.#rowCache);
     this.#rowCache.remember(rows);
@@ -67,8 +73,8 @@ async function prepareReplay(log: string, identity: ReplicaFiles["identity"]): P
 }
 
 /**
- * Call `each` with every entry of the log in order, until it returns false. Only entries up to `through`, which are
- * committed, have outcomes: a leader may still replace the others.
+ * Calls `each` with every entry of the log in order, until it returns false. `through` is the commit index. Entries
+ * after it have no outcomes, because a leader may still replace them.
  */
 export async function replayLog(
   { directory, identity }: ReplicaFiles,

@@ -16,11 +16,11 @@ export interface ReplicaFiles {
   readonly identity: { readonly cluster: string; readonly replica: ReplicaId };
 }
 
-/** An election or a leadership transfer takes less than this. */
+/** How long to wait for a leader. An election or a leadership transfer takes less than this. */
 const leaderTimeoutMs = 2_000;
 /**
- * How long the database may lag behind a running replica: normally a fraction of a second, longer if its disk is full
- * or slow.
+ * How long to wait for a running replica's database to catch up with the replica. That normally takes a fraction of a
+ * second, and longer if the disk is full or slow.
  */
 const databaseLagMs = 10_000;
 const pollMs = 50;
@@ -28,7 +28,10 @@ const pollMs = 50;
 const failure = (message: string, ...advice: string[]): CommandFailure =>
   new CommandFailure(exitCodes.failure, message, advice);
 
-/** The name of a replica. `leader` stands for the current leader; during an election this waits for the next one. */
+/**
+ * Resolves the name `leader` to the current leader's name, waiting for an election if necessary. Other names are
+ * returned unchanged.
+ */
 export async function resolveReplicaName(data: string, given: string): Promise<string> {
   if (given !== "leader") return given;
   const times = { withinMs: leaderTimeoutMs, everyMs: pollMs };
@@ -37,7 +40,10 @@ export async function resolveReplicaName(data: string, given: string): Promise<s
   throw failure("There is no leader at the moment. Try again, or name a replica.");
 }
 
-/** The files of the replica with this name. Throws `NotRunning` or `CommandFailure` if there are none. */
+/**
+ * Locates the files of the replica with this name. Throws `NotRunning` if there is no data directory, and
+ * `CommandFailure` if it has no such replica.
+ */
 export function replicaFilesOf(data: string, name: string): ReplicaFiles {
   const directory = resolve(data);
   const parsed = readClusterFile(directory);
@@ -58,7 +64,10 @@ export function replicaFilesOf(data: string, name: string): ReplicaFiles {
   return { directory: join(directory, name), identity: { cluster, replica: replicaId(replica.id) } };
 }
 
-/** The files of all replicas of this host; none if `data` has no valid market. */
+/**
+ * Locates the files of all replicas on this host. Returns an empty list if the data directory `data` holds no valid
+ * market.
+ */
 export function allReplicaFiles(data: string): readonly ReplicaFiles[] {
   const parsed = readClusterFile(resolve(data));
   if (parsed?.kind !== "valid") return [];
@@ -68,13 +77,16 @@ export function allReplicaFiles(data: string): readonly ReplicaFiles[] {
   }));
 }
 
-/** Whether `data` has a market with the embedded log, and therefore all of that market's replicas. */
+/**
+ * Whether the market in the data directory `data` uses the embedded Raft log. If so, all of its replicas are in that
+ * directory.
+ */
 export function usesEmbeddedLog(data: string): boolean {
   const parsed = readClusterFile(resolve(data));
   return parsed?.kind === "valid" && parsed.file.engine === "embedded";
 }
 
-/** The status of the replica; `undefined` if it or the supervisor does not run. */
+/** Returns the replica's status, or `undefined` if the replica or its supervisor is not running. */
 export async function runningReplicaStatus(
   data: string,
   name: string,
@@ -117,7 +129,7 @@ export async function openDatabaseAtPosition(
       );
     }
     await sleep(pollMs);
-    // An idle replica writes its last ticks when it is asked for its status.
+    // A status request makes an idle replica write its latest ticks to its database.
     await runningReplicaStatus(data, name);
   }
 }

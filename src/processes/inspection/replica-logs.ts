@@ -1,4 +1,4 @@
-/** Where the logs of a host's replicas begin and end. */
+/** Finds the first and last entry of each replica's log on this host. */
 import type { EntryId } from "../../replication/log/port.ts";
 import type { ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
 import { allReplicaFiles, type ReplicaFiles } from "./replica-files.ts";
@@ -6,12 +6,15 @@ import { engineLogReader, fileLogReader } from "./stored-log.ts";
 
 export interface ReplicaLog extends ReplicaFiles {
   readonly read: ReadStoredLog;
-  /** The last entry that was compacted. */
+  /** The last entry that compaction has removed. The log begins after it. */
   readonly base: EntryId;
   readonly last: EntryId;
 }
 
-/** Lists the logs, the most up-to-date first. Unless logs were damaged, the first has every committed entry (Raft, section 5.4.1). */
+/**
+ * Lists the logs of this host's replicas, the most up-to-date first. Unless logs were damaged, the first one contains
+ * every committed entry (Raft, section 5.4.1).
+ */
 export async function replicaLogs(data: string, engineUrl?: string): Promise<readonly ReplicaLog[]> {
   const logs: ReplicaLog[] = [];
   for (const files of allReplicaFiles(data)) {

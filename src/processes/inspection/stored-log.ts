@@ -1,4 +1,7 @@
-/** Reads a replica's log without the replica, from its files or from an external engine. It changes nothing. */
+/**
+ * Reads a replica's log directly from its files or from an external engine (etcd or PostgreSQL), without asking the
+ * replica process. It never writes.
+ */
 import { join } from "node:path";
 import { systemCode } from "../../lib/failure.ts";
 import { logIndex, term } from "../../lib/units.ts";
@@ -12,7 +15,7 @@ import type { ReplicaFiles } from "./replica-files.ts";
 
 const logStart: EntryId = { index: logIndex(0), term: term(0) };
 
-/** The market and the archive see a change of members as an empty entry. */
+/** Replaces a membership change with an empty entry, which is how the market and the backup archive see it. */
 const asApplied = (entry: Entry): Entry =>
   entry.kind === "membership" ? { ...entry, payload: new Uint8Array(0) } : entry;
 
@@ -26,7 +29,10 @@ export function fileLogReader({ directory, identity }: ReplicaFiles): ReadStored
     );
 }
 
-/** Reads reject with `CommandFailure` if the engine cannot be reached. */
+/**
+ * Returns a reader for a log kept in etcd or PostgreSQL. Its reads reject with `CommandFailure` if that engine cannot
+ * be reached.
+ */
 export function engineLogReader(url: string): ReadStoredLog {
   return async (from, each) => {
     const { withEngine } = await import("../supervisor/hosts/shared-market.ts");
@@ -40,7 +46,8 @@ export function engineLogReader(url: string): ReadStoredLog {
           for (const payload of chunk.payloads.slice(next - chunk.first))
             if (!each({ index: logIndex(next++), term: chunk.term, payload })) return base;
         }
-        // This engine node lags, or the leader has just trimmed the entry. `withEngine` retries after the error.
+        // No entry came back: the engine node that answered is lagging, or the leader has just trimmed the entry.
+        // Throwing makes `withEngine` retry.
         if (next === firstRequested) throw new Error(`the engine did not return entry ${next}`);
       }
       return base;

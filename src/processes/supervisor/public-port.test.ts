@@ -1,4 +1,4 @@
-/** The public port with real child processes: small Node scripts that accept connections as front-ends do. */
+/** Tests `PublicPort` with real child processes: small Node scripts that accept connections as front-ends do. */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { connect, type Socket } from "node:net";
@@ -12,7 +12,10 @@ import { ProcessLog } from "./children/process-log.ts";
 import { SupervisedProcess } from "./children/supervised-process.ts";
 import { PublicPort, type Target } from "./public-port.ts";
 
-/** Sends its own name on each connection, and then echoes all data. With the name "mute" it accepts no connections. */
+/**
+ * The script of a fake front-end. On each connection it sends its own name, and then echoes all data. If its name is
+ * "mute", it accepts no connections.
+ */
 const program = `
 const name = process.argv[1];
 process.on("message", ({ kind }, socket) => {
@@ -30,7 +33,7 @@ process.on("disconnect", () => process.exit(1));
 process.send({ kind: "ready" });
 `;
 
-/** All client sockets of this file, closed at its end. */
+/** All client sockets that these tests open. They are closed after the last test. */
 const sockets = new Set<Socket>();
 after(() => {
   for (const socket of sockets) socket.destroy();
@@ -51,7 +54,7 @@ async function until(what: string, holds: () => boolean): Promise<void> {
 
 const start = (t: TestContext, ...names: string[]): Promise<Started> => startWithin(2_000, t, ...names);
 
-/** Connections wait for a front-end for at most `waitMs`. */
+/** Starts a public port and one fake front-end per name. A connection waits at most `waitMs` for a front-end. */
 async function startWithin(waitMs: number, t: TestContext, ...names: string[]): Promise<Started> {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-public-port-"));
   const publicPort = await PublicPort.open([{ host: "127.0.0.1", port: 0 }], { waiting: 1_000, waitMs });
@@ -102,7 +105,10 @@ function client(port: number): Client {
   return { socket, greeting: greeted.promise, tookMs };
 }
 
-/** Accepts each connection after `turns` turns of the event loop, and always reports that it has just become busy. */
+/**
+ * A fake front-end that accepts each connection after `turns` turns of the event loop. While busy, it reports having
+ * only just become busy, so it is never skipped.
+ */
 class FakeTarget implements Target {
   readonly isFull = false;
   readonly #turns: number;
@@ -143,7 +149,7 @@ async function greetings(port: number, count: number): Promise<string[]> {
   return seen;
 }
 
-/** Resolves when `text` has come back. */
+/** Writes `sent` to the socket, and resolves when the echoed data contains `text`. */
 async function echoed(socket: Socket, text: string, sent = text): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   let received = "";
@@ -165,13 +171,13 @@ test("connections go to the front-ends round robin, without losing data sent bef
   await echoed(early.socket, "early late", "late");
 });
 
-test("a hundred connections at once are all served", async (t) => {
+test("the public port serves all of a hundred simultaneous connections", async (t) => {
   const { port } = await start(t, "a", "b");
   const all = await Promise.all(Array.from({ length: 100 }, () => client(port).greeting));
   assert.equal(all.filter((name) => name === "a" || name === "b").length, 100);
 });
 
-test("a burst of connections is divided equally, even if one front-end is quicker", async (t) => {
+test("a burst of connections is divided equally between two front-ends, even if one accepts them faster", async (t) => {
   const publicPort = await PublicPort.open([{ host: "127.0.0.1", port: 0 }]);
   t.after(() => publicPort.close());
   const quick = new FakeTarget(0);
@@ -182,7 +188,7 @@ test("a burst of connections is divided equally, even if one front-end is quicke
   assert.deepEqual([quick.taken, slow.taken], [50, 50]);
 });
 
-test("pings tell a front-end whether connections are waiting for it", async (t) => {
+test("the supervisor's pings tell a front-end whether client connections are waiting at the public port", async (t) => {
   const publicPort = await PublicPort.open([{ host: "127.0.0.1", port: 0 }]);
   t.after(() => publicPort.close());
   const target = new FakeTarget(0);
@@ -193,7 +199,7 @@ test("pings tell a front-end whether connections are waiting for it", async (t) 
   await until("a ping without a backlog", () => !target.hasBacklog);
 });
 
-test("a paused front-end gets no new connections, keeps its own, and gets new ones again when resumed", async (t) => {
+test("a paused front-end gets no new connections, and after resuming serves both its old connections and new ones", async (t) => {
   const { port, processes } = await start(t, "a", "b");
   const kept = [client(port), client(port)];
   const ofA = (await kept[0]?.greeting) === "a" ? kept[0] : kept[1];
@@ -209,7 +215,7 @@ test("a paused front-end gets no new connections, keeps its own, and gets new on
   assert.ok((await greetings(port, 2)).includes("a"));
 });
 
-test("a front-end that was stopped from outside delays at most one connection, and serves it when resumed", async (t) => {
+test("a front-end paused by an external SIGSTOP delays at most one connection, and serves it when resumed", async (t) => {
   const { port, processes } = await start(t, "a", "b");
   const pid = processes[0]?.pid;
   assert.ok(pid !== undefined);
@@ -235,7 +241,7 @@ test("a connection that a killed front-end had not accepted is served by another
   assert.deepEqual(await Promise.all(clients.map(({ greeting }) => greeting)), ["b", "b"]);
 });
 
-test("a killed front-end loses its own connections, and new ones succeed at once", async (t) => {
+test("killing a front-end closes only its own connections, and another front-end serves new ones at once", async (t) => {
   const { port, processes } = await start(t, "a", "b");
   const pair = [client(port), client(port)];
   const names = await Promise.all(pair.map(({ greeting }) => greeting));
@@ -250,7 +256,7 @@ test("a killed front-end loses its own connections, and new ones succeed at once
   await echoed(ofB.socket, "unharmed");
 });
 
-test("without a front-end a connection waits for one, up to a time limit", async (t) => {
+test("while no front-end responds, a connection waits for one, and is closed when its time limit passes", async (t) => {
   const waitMs = 1_000;
   const { port, processes } = await startWithin(waitMs, t, "a");
   const [a] = processes;
@@ -266,21 +272,22 @@ test("without a front-end a connection waits for one, up to a time limit", async
   assert.equal(await patient.greeting, "a");
 });
 
-test("connections beyond the limit for waiting ones are closed at once", async (t) => {
+test("when the queue of connections waiting for a front-end is full, further connections are closed at once", async (t) => {
   const waitingMax = 8;
   const publicPort = await PublicPort.open([{ host: "127.0.0.1", port: 0 }], {
     waiting: waitingMax,
     waitMs: 0,
   });
   t.after(() => publicPort.close());
-  // No front-end accepts them, and the time limit is not checked without `serve`.
+  // `serve` is never called, so these connections stay in the queue: no front-end takes them, and their time limit is
+  // not checked.
   const waiting = Array.from({ length: waitingMax }, () => client(publicPort.port));
   await Promise.all(waiting.map(({ socket }) => new Promise((resolve) => socket.once("connect", resolve))));
   assert.equal(await client(publicPort.port).greeting, "");
   assert.ok(waiting.every(({ socket }) => !socket.closed));
 });
 
-test("a port in use is refused with advice", async (t) => {
+test("opening a public port that is in use fails with a message that another program has taken it", async (t) => {
   const { port } = await start(t, "a");
   await assert.rejects(PublicPort.open([{ host: "127.0.0.1", port }]), (error) => {
     assert.ok(error instanceof CommandFailure);

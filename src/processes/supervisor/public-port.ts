@@ -1,16 +1,16 @@
 /**
- * The public port of a market with several front-ends. The supervisor listens on it and passes each accepted socket
- * to one of the front-ends that respond, round robin.
+ * The public port of a market with several front-ends. The supervisor listens on it, and hands each accepted socket to
+ * one of the responsive front-ends, round robin.
  *
- * Sockets are passed on instead of proxied. A proxy would copy every byte twice more, and all traffic would go
- * through one process. A passed socket costs the supervisor work once; after that a busy or paused supervisor delays
- * new connections, but no requests. The front-ends could also share the listening socket at no cost, but then the
- * kernel would give connections to paused ones too.
+ * Sockets are handed over instead of proxied. A proxy would copy every byte twice more, and all traffic would go
+ * through one process. A handover costs the supervisor work only once per connection, so a busy or paused supervisor
+ * delays new connections, but not requests on existing ones. The front-ends could instead share the listening socket at
+ * no cost, but then the kernel would give connections to paused front-ends too.
  *
- * Pings show whether a front-end responds. When a front-end dies, only the connections that it had begun to serve are
- * lost.
+ * The supervisor pings the front-ends to see which ones respond. When a front-end dies, only the connections that it
+ * had begun to serve are lost.
  *
- * The plain port of a market with TLS (layout.ts) is served in the same way.
+ * With TLS, the market's additional plain HTTP port (layout.ts) is served in the same way.
  */
 
 import { createServer, type Server, type Socket } from "node:net";
@@ -30,8 +30,8 @@ const pingEveryMs = 50;
 const turnWaitMs = 10;
 
 /**
- * File descriptors that the supervisor needs for the channels, outputs and logs of its processes, and for the control
- * socket.
+ * The number of file descriptors that the supervisor reserves for its children's IPC channels, output pipes and logs,
+ * and for the control socket.
  */
 const reservedFiles = 256;
 
@@ -44,7 +44,7 @@ interface PublicPortLimits {
 
 const publicPortLimits: PublicPortLimits = { waiting: 1_024, waitMs: 2_000 };
 
-/** The limits of a supervisor with this limit on open files. */
+/** Returns the public port's limits, with the connection queue shortened to fit the supervisor's open-file limit. */
 export function limitsForOpenFiles(openFilesMax: number | undefined): PublicPortLimits {
   const waiting = connectionLimitFor(openFilesMax, reservedFiles, publicPortLimits.waiting);
   return { ...publicPortLimits, waiting };
@@ -65,7 +65,7 @@ export class PublicPort {
   readonly #servers: Server[] = [];
   readonly #limits: PublicPortLimits;
   #targets: readonly Target[] = [];
-  /** The index of the next target. */
+  /** The index of the front-end whose turn is next in the round robin. */
   #turn = 0;
   /** The connections that wait for a front-end, oldest first. */
   #waiting: WaitingConnection[] = [];
@@ -77,14 +77,19 @@ export class PublicPort {
     this.#limits = limits;
   }
 
-  /** Connections to all addresses wait in one queue. Throws `CommandFailure` if an address cannot be listened on. */
+  /**
+   * Listens on all the addresses, whose connections share one queue. Throws `CommandFailure` if listening on one of
+   * them fails.
+   */
   static async open(addresses: readonly Address[], limits = publicPortLimits): Promise<PublicPort> {
     const port = new PublicPort(limits);
     for (const address of addresses) {
-      // `pauseOnConnect`: only the front-end reads from a connection. `noDelay` stays in effect there.
+      // `pauseOnConnect` keeps the supervisor from reading data meant for the front-end. `noDelay` stays in effect
+      // after the handover.
       const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => port.#accept(socket));
       port.#servers.push(server);
-      // The kernel's accept queue has the same capacity. A client that finds this queue full retries only after a second.
+      // Make the kernel's accept queue as long as this class's own. A client that finds the accept queue full retries
+      // only after a second.
       await listen(server, { ...address, backlog: limits.waiting }).catch((error: Error) => {
         port.close();
         throw publicPortFailure(address.host, address.port, systemCode(error) ?? error.message);
@@ -105,7 +110,7 @@ export class PublicPort {
     this.#pings = setInterval(() => this.#tick(), pingEveryMs);
   }
 
-  /** Stop listening and close waiting connections. Connections that were passed on stay open. */
+  /** Stops listening, and closes the queued connections. Connections already handed to a front-end stay open. */
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#pings);
@@ -148,7 +153,8 @@ export class PublicPort {
   /** Picks the front-end for the next connection. Returns `undefined` if none responds, or the next in turn is briefly busy. */
   #nextInTurn(): Target | undefined {
     const now = performance.now();
-    // If all front-ends are full, send the connection to any of them: it answers the client with 503.
+    // Skip front-ends that are at their connection limit, unless all are. Then any of them gets the connection, and
+    // answers with 503.
     const hasRoom = this.#targets.some((target) => target.isResponsive(now) && !target.isFull);
     for (let i = 0; i < this.#targets.length; i++) {
       const at = (this.#turn + i) % this.#targets.length;

@@ -1,6 +1,7 @@
 /**
- * `up`: starts and stops the market of a data directory. All checks come before anything is started or changed. The
- * processes start while a new cluster is still being created, because starting Node takes longest.
+ * Implements `up`: starts and stops the market of a data directory. All checks run before anything is started or
+ * changed. For a new cluster, the processes are spawned while its files are still being created, because starting Node
+ * is the slowest step.
  */
 
 import { randomBytes } from "node:crypto";
@@ -56,20 +57,29 @@ import { StoreRepair } from "./requests/store-repair.ts";
 
 export interface SystemOptions extends LayoutOptions, FileWriters {
   readonly requested: Omit<RequestedCluster, "engine">;
-  /** The market of a new cluster if none is requested. */
+  /** The market definition for a new cluster if the flags specify none. */
   readonly defaultMarket: MarketDefinition;
   /**
-   * Throws if the flags do not fit this market, which may be the one in the data directory. Called before anything is
-   * started.
+   * Throws if the command-line flags conflict with `market`, which is the existing market or the one to be created. It
+   * is called before anything is started.
    */
   readonly requireMarketFitsFlags: (market: MarketDefinition) => void;
-  /** Called under the lock if this host is about to create the market `name`. It may throw, or restore a market instead. */
+  /**
+   * Called with the data directory locked, when this host is about to create the market `name`. It may throw, or
+   * restore a backup instead.
+   */
   readonly beforeCreation: (name: string, host: HostIdentity | undefined) => Promise<void>;
-  /** Called under the lock before this host starts or joins an existing market. No local replica runs yet. It may throw. */
+  /**
+   * Called with the data directory locked, before this host starts or joins an existing market. No local replica is
+   * running yet. It may throw.
+   */
   readonly beforeStart: (cluster: OpenedCluster) => Promise<void>;
-  /** Whether `beforeCreation` deals with an interrupted restore. */
+  /**
+   * Whether `beforeCreation` can redo an interrupted restore. If not, a directory with an interrupted restore is
+   * refused.
+   */
   readonly restores: boolean;
-  /** The settings in force, which are recorded for the subcommand `config`. */
+  /** The effective settings of this start. They are recorded so that the subcommand `config` can show them. */
   readonly settings: readonly SettingInForce[];
   /** Whether `--no-token` was given, which discards the token of an earlier start. */
   readonly forgetsToken: boolean;
@@ -85,7 +95,7 @@ export interface RunningSystem {
   readonly supervisor: Supervisor;
   readonly cluster: ConfiguredCluster;
   readonly layout: Layout;
-  /** Stops every process in order. It may be called more than once. */
+  /** Stops all processes, front-ends first. It may be called more than once. */
   stop(): Promise<void>;
   /** Call this after `stop`: closes the control socket and unlocks the directory. */
   close(): Promise<void>;
@@ -149,7 +159,7 @@ class SystemResources {
   }
 }
 
-/** The values that the steps of a start share, once the cluster and its ports are chosen. */
+/** The values shared by the startup steps that follow the choice of cluster and ports. */
 interface Startup {
   readonly options: SystemOptions;
   readonly plan: ClusterPlan;
@@ -158,14 +168,15 @@ interface Startup {
 }
 
 /**
- * Throws `CommandFailure` if the market cannot be started. `down` is called for the subcommand `down`, and must stop the
- * market.
+ * Starts the market, or throws `CommandFailure`. The callback `down` is called when a user runs the `down` subcommand,
+ * and must stop the market.
  */
 export async function startSystem(options: SystemOptions, down: () => Promise<void>): Promise<RunningSystem> {
   const { directory, requested, defaultMarket, hosts } = options;
   if (!containsCluster(directory)) {
-    // A refusal leaves no files behind, not even a lock. For an existing cluster the lock is checked first, because the
-    // market that holds it may be the one that uses the port.
+    // For a new cluster, check the flags and the port first, so that a refused start leaves no files behind, not even a
+    // lock. For an existing cluster, the lock is checked before the port, because the same market may already be
+    // running on that port.
     options.requireMarketFitsFlags(requested.market ?? defaultMarket);
     await requirePublicPort(options.host, options.port);
   }
@@ -239,7 +250,8 @@ async function launchMarket(startup: Startup, down: () => Promise<void>): Promis
     localToken,
     ...resolveTokens(directory, options.host, options.forgetsToken),
   };
-  // Front-ends of older versions accept only the market's token, so the subcommands must send that one.
+  // Give subcommands the market's generated token instead of the local token, which front-ends of older versions do not
+  // accept.
   if (cluster.tokenFile !== undefined && cluster.token !== undefined)
     recordSupervisor(startup, control, url, cluster.token);
   const tokenHash = storedTokenHash(directory);

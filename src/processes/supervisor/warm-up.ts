@@ -1,7 +1,8 @@
 /**
- * `up --warm-up`: lets V8 optimise the code path of an order before the first buyer comes. Every process runs its role a second
- * time, for a scratch market with its own directory, ports and identity. Warming only the rules and codecs gains little,
- * because most of that path is sockets, the log and their callbacks.
+ * `up --warm-up`: lets V8 optimise the code path of an order before the first buyer arrives. Every process runs a
+ * second instance of its role for a temporary "scratch" market, which has its own directory, ports and identity.
+ * Warming up only the business rules and codecs would gain little, because most of an order's path is sockets, the log
+ * and their callbacks.
  */
 import { randomBytes, randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -20,7 +21,10 @@ import { createCluster, type FileWriters, warmUpFolder } from "./data-directory/
 import { isDiskSpaceLow, measureDisk } from "./data-directory/disk-usage.ts";
 
 const warmUpLoad = { orders: 20_000, clients: 16, items: 100, withinMs: 60_000 } as const;
-/** The warm-up ends if the real market has applied commands at this average rate since the warm-up began. */
+/**
+ * The warm-up is aborted if the real market has applied more commands per second than this, on average since the
+ * warm-up began.
+ */
 const busyCommandsPerSecond = 50;
 const responseTimeoutMs = 30_000;
 
@@ -44,7 +48,10 @@ const scratchMarket: MarketDefinition = {
   })),
 };
 
-/** Resolves to the number of scratch orders. Rejects with the reason if it ends early. In both cases it removes its files. */
+/**
+ * Runs the warm-up, and resolves to the number of scratch orders placed. If it is aborted, it rejects with the reason.
+ * Either way it deletes the scratch market's files.
+ */
 export async function warmUp(supervisor: Supervisor, given: WarmUpOptions): Promise<number> {
   if (isDiskSpaceLow(await measureDisk(given.directory)))
     throw new Error("the disk has too little free space");
@@ -96,7 +103,8 @@ async function createScratch(
   token: string,
 ): Promise<readonly ProcessConfig[]> {
   const { directory, output } = given;
-  // Other users of this machine can reach the port, and must not place orders in these processes.
+  // Make the scratch market private, because other users of this machine can reach its port, and must not place orders
+  // there.
   const access = { settings: { access: "private" }, allowedOrigins: [] };
   const runSettings = { ...given.runSettings, ...access, archive: undefined, dialect: undefined };
   const options: LayoutOptions = {
@@ -121,8 +129,8 @@ async function createScratch(
 }
 
 /**
- * A quarter of the buyers look the item up, hold it and confirm the hold. The others order at once. `beforeOrder` throws to
- * end the load.
+ * Places the warm-up's orders, and returns their number. A quarter of the simulated buyers look the item up, hold it
+ * and confirm the hold; the others order directly. `beforeOrder` can throw to abort the run.
  */
 async function placeOrders(
   ports: readonly number[],

@@ -1,14 +1,20 @@
-/** The manual's contents, which docs/README.md lists: a heading for each kind of reader, and below it a table of pages. */
+/**
+ * Parses the manual's table of contents from docs/README.md, which has a heading for each kind of reader, and a table
+ * of pages under each heading.
+ */
 import { posix } from "node:path";
 import { lexer, type MarkedToken } from "marked";
 
-/** Paths in the manual are those in the program's folder, so that the same links work in the repository. */
+/**
+ * The path of the table of contents. Manual paths are relative to the program's folder, so that the same links also
+ * work in the repository.
+ */
 export const contentsPath = "docs/README.md";
 
 export interface Entry {
   readonly path: string;
   readonly title: string;
-  /** What the page is for. */
+  /** The page's description in the table of contents. */
   readonly topics?: string | undefined;
 }
 
@@ -17,10 +23,13 @@ export interface Section {
   readonly entries: readonly Entry[];
 }
 
-/** The path that a relative link in the page at `from` leads to. */
+/** Resolves the relative link `target` in the page at path `from`. */
 export const linkedPath = (from: string, target: string): string => posix.join(posix.dirname(from), target);
 
-/** A page is listed by a link at the start of a table's row. */
+/**
+ * Parses the table of contents. Each second-level heading starts a section, and each table row that begins with a link
+ * lists a page.
+ */
 export function parseContents(markdown: string): readonly Section[] {
   const sections: { readonly title: string; readonly entries: Entry[] }[] = [];
   for (const token of lexer(markdown) as MarkedToken[]) {

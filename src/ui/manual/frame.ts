@@ -1,15 +1,19 @@
-/** What all pages for browsers share: the style, the bar at the top with the search box, and the layout. */
+/**
+ * The HTML frame shared by the start page, the manual and the API reference: the style sheet, the top bar with the
+ * search box, and the layout.
+ */
 import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { escapeHtml } from "../../lib/escape-html.ts";
 
 const style = readFileSync(new URL("./manual.css", import.meta.url), "utf8");
 
-/** The source in a `Content-Security-Policy` that allows the inline style or script with this text. */
+/** Returns the `Content-Security-Policy` hash source that allows an inline style or script with exactly this text. */
 export const hashSource = (text: string): string => `'sha256-${hash("sha256", text, "base64")}'`;
 
 /**
- * The pages' `Content-Security-Policy`. No scripts and no loaded resources: a second defence besides escaping.
+ * The `Content-Security-Policy` of the manual's pages. It forbids scripts and external resources, as a second defence
+ * besides HTML escaping.
  */
 export const pagePolicy = `default-src 'none'; style-src ${hashSource(style)}; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`;
 
@@ -21,10 +25,13 @@ const areas = { "Back office": "office/", Manual: "docs/README.md", API: "openap
 
 interface Framed {
   readonly title: string;
-  /** The way to the start page, such as `../`. Links are relative, so that they work behind a proxy with a prefix. */
+  /**
+   * The relative URL from this page to the start page, such as `../`. Links are relative, so that they work behind a
+   * proxy that adds a path prefix.
+   */
   readonly root: string;
   readonly area?: keyof typeof areas;
-  /** HTML: a `main` element, and perhaps a `nav` before it. */
+  /** The page's HTML content: a `main` element, optionally preceded by a `nav`. */
   readonly body: string;
 }
 

@@ -1,7 +1,4 @@
-/**
- * What people see who open a market's address in a browser, and that other clients get the same answers as
- * ever.
- */
+/** Tests the HTML pages that a browser gets at a market's address, and that API clients do not get them. */
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -9,7 +6,7 @@ import { test } from "node:test";
 import { shareWorld, worldFor } from "../../processes/frontend/testing/fake-world.test-support.ts";
 import { createHtmlPages } from "./html-pages.ts";
 
-/** Firefox and Chrome begin their `Accept` header like this. */
+/** The start of the `Accept` header that Firefox and Chrome send. */
 const accept = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
 const world = shareWorld();
@@ -29,13 +26,13 @@ test("a browser gets a start page that lists the running processes, and all its 
   for (const path of seen) {
     const reply = await open(path);
     if (reply.status !== 200) broken.push(path);
-    // The API's reference is made by a script.
+    // Skip the API reference too: a script generates its content in the browser.
     if (!reply.headers.get("content-type")?.startsWith("text/html") || path === "/openapi.html") continue;
     const page = await reply.text();
     for (const [, id = ""] of page.matchAll(/ id="([^"]+)"/g)) sections.add(`${path}#${id}`);
     for (const [, target = ""] of page.matchAll(/ href="([^"]+)"/g)) {
       const { origin, pathname, hash: anchor } = new URL(target, new URL(path, world.url));
-      // The back office has tests of its own.
+      // Skip external links, and the back office, which has its own tests.
       if (origin !== world.url || pathname === "/office/") continue;
       seen.add(pathname);
       if (anchor !== "") linked.add(pathname + anchor);
@@ -51,7 +48,7 @@ test("a browser gets a start page that lists the running processes, and all its 
     assert.ok(seen.has(path), path);
 });
 
-test("the page's links also work from /api/, and no other files of the program's folder are shown", async () => {
+test("the start page's links also work from /api/, and files of the program that are not in the manual get 404", async () => {
   const page = await (await open("/api/")).text();
   const [, target = ""] = / href="([^"]*\/stocks)"/.exec(page) ?? [];
   assert.equal((await open(new URL(target, new URL("/api/", world.url)).pathname)).status, 200);
@@ -65,7 +62,7 @@ test("the page's links also work from /api/, and no other files of the program's
     assert.equal((await open(path)).status, 404, path);
 });
 
-test("pages load nothing and run nothing", async () => {
+test("the start page and the manual's pages contain no scripts, and load no external resources", async () => {
   for (const path of ["/", "/api/", "/docs/client.md", "/README.md"]) {
     const reply = await open(path);
     const page = await reply.text();
@@ -78,7 +75,7 @@ test("pages load nothing and run nothing", async () => {
   }
 });
 
-test("every kind of page has a search box, which leads to one page for all queries", async () => {
+test("every kind of page has a search box, and all queries get the same search page, which searches in the browser", async () => {
   const reply = await open("/search.html");
   assert.match(reply.headers.get("content-security-policy") ?? "", /; script-src( 'sha256-\S+')+$/);
   const results = await reply.text();
@@ -90,7 +87,7 @@ test("every kind of page has a search box, which leads to one page for all queri
   }
 });
 
-test("names are shown as text, never as markup", async () => {
+test("the start page escapes HTML in the market's name", async () => {
   const name = `<script>alert("1")</script>&'`;
   const shown = { resource: "stocks", engine: "embedded", leader: null, term: 1, processes: [] };
   const supervisor = { cluster: async () => ({ market: name, ...shown }) };
@@ -99,7 +96,7 @@ test("names are shown as text, never as markup", async () => {
   assert.doesNotMatch(String(page?.html), /<script/);
 });
 
-test("the page is shown even if the supervisor does not answer", async () => {
+test("the start page is shown even if the supervisor does not answer", async () => {
   const silent = { cluster: () => Promise.reject(new Error("silent")) };
   const page = await pageAt("/", { supervisor: silent, resource: "toys" });
   assert.match(String(page?.html), /href="api\/toys".*The supervisor does not answer/s);
@@ -125,7 +122,7 @@ test("clients other than browsers get 404 for HTML pages, and every client gets 
   assert.equal((await open("/", "HEAD")).status, 200);
 });
 
-test("a page of the manual has its picture, and the contents by reader", async () => {
+test("a manual page embeds its image, and its sidebar shows the table of contents with the current section open", async () => {
   const page = await (await open("/docs/run-a-sale.md")).text();
   assert.match(page, /<h1 id="run-a-sale">Run a sale<\/h1>.*<img src="data:image\/png;base64,iVBOR/s);
   const [, side = ""] = /<div class="wide">(.*?)<\/div>/s.exec(page) ?? [];
@@ -136,7 +133,7 @@ test("a page of the manual has its picture, and the contents by reader", async (
   assert.match(side, /href="..\/docs\/run-a-sale.md" aria-current="page"/);
 });
 
-test("the manual is rendered once for all requests, and again only after a failure", async () => {
+test("the manual is rendered once and then cached, but a failed rendering is retried at the next request", async () => {
   let renderings = 0;
   const pages = createHtmlPages(async () => {
     if (++renderings === 1) throw new Error("the files are being replaced");
@@ -149,7 +146,7 @@ test("the manual is rendered once for all requests, and again only after a failu
   assert.equal(renderings, 2);
 });
 
-test("the pages have the console's colours", () => {
+test("every CSS variable of the manual has the same value as in the console's style sheet", () => {
   const variables = (path: string): readonly string[] =>
     readFileSync(new URL(path, import.meta.url), "utf8").match(/--[\w-]+: .*;/g) ?? assert.fail(path);
   const ofConsole = variables("../shared/page.css");
@@ -159,7 +156,7 @@ test("the pages have the console's colours", () => {
   );
 });
 
-test("strangers see the manual of a shop but not its processes, and nothing of a private market", async (t) => {
+test("without an API key, a shop shows its manual but not its processes, and a private market answers 401", async (t) => {
   const closed = (access: "shop" | "private") => worldFor(t, { config: { access, run: 1 } });
   const [shop, hidden] = await Promise.all([closed("shop"), closed("private")]);
   const start = await (await open(shop.url)).text();
@@ -171,7 +168,7 @@ test("strangers see the manual of a shop but not its processes, and nothing of a
     assert.equal((await open(hidden.url + path)).status, 401, path);
 });
 
-test("the old address of a moved page leads to its content", async () => {
+test("the old URL of a moved manual page redirects to the page that now has its content", async () => {
   for (const [path, heading] of [
     ["/HACKING.md", /id="add-a-feature"/],
     ["/docs/design/code-layers.md", /id="the-source-tree"/],

@@ -1,6 +1,6 @@
 /**
- * HTML pages for browsers: a start page that shows what runs, the manual, and the API's reference. Only the last is part
- * of the API: other clients get 404 for the paths of the others.
+ * HTML pages for browsers: a start page that lists the running processes, the manual, and the API reference. Only the
+ * API reference is part of the API. Clients other than browsers get 404 for the start page and the manual.
  */
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
@@ -14,18 +14,18 @@ import type { Manual } from "./render-manual.ts";
 
 export interface Page {
   readonly html: string | Uint8Array;
-  /** Its `Content-Security-Policy`. */
+  /** The page's `Content-Security-Policy` header. */
   readonly policy: string;
 }
 
 /** The market that the start page shows. */
 export interface ShownMarket {
   readonly resource: string;
-  /** Undefined if the caller may not see the processes. */
+  /** The source of the process list, or `undefined` if the caller is not allowed to see the processes. */
   readonly supervisor: Pick<ProcessHost, "cluster"> | undefined;
 }
 
-/** Addresses that a released manual had, and the pages that have their content now. */
+/** Redirects from URLs that earlier releases of the manual had, to the pages that now have their content. */
 const movedPages: ReadonlyMap<string, string> = new Map([
   ["/HACKING.md", "CONTRIBUTING.md"],
   ["/docs/design/code-layers.md", "../../ARCHITECTURE.md#the-source-tree"],
@@ -39,7 +39,10 @@ function movedPage(target: string): Page {
 
 const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
 
-/** In the thread that serves orders, rendering would delay them by tenths of a second. */
+/**
+ * Renders the manual in a worker thread. On the main thread, rendering would delay orders by several tenths of a
+ * second.
+ */
 async function renderInThread(): Promise<Manual> {
   const thread = startThread(moduleUrl("./manual-thread.ts", import.meta.url), undefined, threadLimits);
   const [manual] = (await once(thread, "message")) as [Manual];
@@ -49,11 +52,11 @@ async function renderInThread(): Promise<Manual> {
 export interface HtmlPages {
   /** The page at this path, if there is one. Rejects if the manual cannot be rendered. */
   pageAt(path: string, market: ShownMarket): Promise<Page | undefined>;
-  /** `GET /openapi.html`. `root`: the way from it to the start page. */
+  /** Renders the API reference for `GET /openapi.html`. `root` is the relative URL from that page to the start page. */
   referencePage(root: string): Promise<Page>;
 }
 
-/** The manual is rendered when it is first needed, and then kept. */
+/** Creates the provider of the HTML pages. It renders the manual when that is first needed, and caches the result. */
 export function createHtmlPages(render = renderInThread): HtmlPages {
   let rendered: Promise<Manual> | undefined;
   const manual = (): Promise<Manual> => {
@@ -120,7 +123,10 @@ ${lists.length === 0 ? "" : `<section class="card"><h2>In the manual</h2><div cl
   return frame({ title: "Bazaar", root, body });
 }
 
-/** A browser builds this page from `openapi.json`. It may load data only from this server, whatever a description contains. */
+/**
+ * Returns the API reference page, whose script builds the content from `openapi.json` in the browser. Its security
+ * policy allows requests only to this server, whatever the descriptions in that file contain.
+ */
 async function referencePage(root: string): Promise<Page> {
   const body = await readFile(new URL("./reference.html", import.meta.url), "utf8");
   return {

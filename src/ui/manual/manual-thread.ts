@@ -1,4 +1,4 @@
-/** The thread that renders the manual, with low priority, and then ends. */
+/** The worker thread that renders the manual at low priority, sends it to the main thread, and exits. */
 import { parentPort } from "node:worker_threads";
 import { present } from "../../lib/assert.ts";
 import { programFolder } from "../../lib/module-url.ts";

@@ -8,7 +8,7 @@ const render = (markdown: string) =>
     picture: (target) => (target === "plot.png" ? "data:image/png;base64,AA==" : undefined),
   });
 
-test("headings get GitHub's anchors, also if they have code or are repeated", () => {
+test("headings get the same anchors as on GitHub, even if they contain code or are repeated", () => {
   const { headings } = render("# Flags of `up`\n## What's new?\n## Limits\n### Limits");
   assert.deepEqual(
     headings.map(({ anchor }) => anchor),
@@ -16,14 +16,14 @@ test("headings get GitHub's anchors, also if they have code or are repeated", ()
   );
 });
 
-test("each heading has the plain text below it", () => {
+test("rendering Markdown also returns the plain text under each heading, for the search index", () => {
   const { texts } = render(
     "x\n# A\n*One* `<b>`'s\n&\n## B\n## C\n| a | b |\n|-|-|\n| c | d |\n```\n<h2 x></h2>\n```",
   );
   assert.deepEqual(texts, ["One <b>'s &", "", "a b c d <h2 x></h2>"]);
 });
 
-test("links are rendered only to manual pages and the web, and only installed pictures are shown", () => {
+test("only links to manual pages and web addresses become hyperlinks, and only images installed with the manual are shown", () => {
   for (const [markdown, html] of Object.entries({
     "[a](stock.md#limits)": '<a href="stock.md#limits">a</a>',
     "[a](#limits)": '<a href="#limits">a</a>',
@@ -36,7 +36,7 @@ test("links are rendered only to manual pages and the web, and only installed pi
     assert.equal(render(markdown).html, `<p>${html}</p>\n`);
 });
 
-test("HTML is escaped, except for the collapsible answers in lessons", () => {
+test("HTML in Markdown is escaped, except for the <details> and <summary> tags that hide a lesson's answers", () => {
   for (const markdown of [
     "<script>a()</script>",
     "GET /orders/<number>",
@@ -53,7 +53,7 @@ test("HTML is escaped, except for the collapsible answers in lessons", () => {
   );
 });
 
-test("a table of text gets cell labels for the phone layout, and a table of figures does not", () => {
+test("cells of a table with long text are labelled with their column heading for phones, but cells of a numeric table are not", () => {
   const table = (cell: string): string => render(`| | a "b" | c |\n|---|--:|---|\n| x | 1 | ${cell} |`).html;
   assert.match(table("2"), /"table".*<tr><td><\/td><th align="right">.*<td align="right">1<\/td>/s);
   assert.match(table("word ".repeat(20)), /"table text".*<td align="right" data-label="a &quot;b&quot;">1</s);

@@ -1,4 +1,4 @@
-/** Turns a page of the manual into HTML, with the same anchors as GitHub gives it. */
+/** Renders a Markdown page of the manual as HTML, with the same heading anchors as on GitHub. */
 import { Marked, type Parser, type RendererObject, type Tokens } from "marked";
 import { escapeHtml } from "../../lib/escape-html.ts";
 
@@ -18,9 +18,12 @@ export interface Article {
 
 /** Resolves the relative links and pictures of a page. */
 export interface Surroundings {
-  /** Links to other files, such as sources, are shown as text, because those are not served. */
+  /**
+   * Whether a link's target is a page of the manual. Links to other files, such as sources, are rendered as plain text,
+   * because those files are not served.
+   */
   isPage(target: string): boolean;
-  /** Returns the picture as a `data:` URL. Without one, the picture's description is shown. */
+  /** Returns the image as a `data:` URL, or `undefined` if it is not available. Its alt text is then shown instead. */
   picture(target: string): string | undefined;
 }
 
@@ -31,13 +34,19 @@ function anchorOf(heading: string): string {
     .replaceAll(" ", "-");
 }
 
-/** The lessons fold their answers away. All other HTML is shown as text, and comments not at all. */
+/**
+ * Renders raw HTML found in Markdown. `<details>` and `<summary>` are kept, because the lessons hide their answers with
+ * them. Comments are removed, and all other HTML is escaped.
+ */
 function renderHtml(source: string): string {
   if (/^<!--(?:(?!-->).)*-->\s*$/s.test(source)) return "";
   return escapeHtml(source).replace(/&lt;(\/?(?:details|summary))&gt;/g, "<$1>");
 }
 
-/** A table with a longer cell is text rather than figures. A phone shows its cells one below the other. */
+/**
+ * A table counts as text, and not as figures, if any cell is longer than this. On a phone, the cells of a text table
+ * are stacked vertically.
+ */
 const figureCharactersMax = 80;
 
 function renderTable({ header, rows }: Tokens.Table, parser: Parser): string {
@@ -48,7 +57,8 @@ function renderTable({ header, rows }: Tokens.Table, parser: Parser): string {
     const label = parser.parseInline(tokens, parser.textRenderer);
     return isText && header.length > 2 && column > 0 && label ? ` data-label="${escapeHtml(label)}"` : "";
   });
-  // A screen reader would announce an empty heading with every cell below it.
+  // Render an empty column heading as `td`, because a screen reader would announce an empty `th` with every cell below
+  // it.
   const head = header.map((each) => cell(each.text === "" ? "td" : "th", each)).join("");
   const body = rows.map(
     (row) => `<tr>${row.map((each, column) => cell("td", each, labels[column])).join("")}</tr>\n`,
@@ -94,9 +104,10 @@ export function renderMarkdown(markdown: string, { isPage, picture }: Surroundin
       return source === undefined ? escapeHtml(text) : `<img src="${source}" alt="${escapeHtml(text)}">`;
     },
     html: ({ text }) => renderHtml(text),
-    // After a tag such as `<code>`, Marked takes the text for HTML.
+    // After an inline tag such as `<code>`, Marked treats the following text as already escaped, so it must be escaped
+    // here.
     text: (token) => "escaped" in token && token.escaped === true && escapeHtml(token.text),
-    // What may scroll sideways must be reachable by keyboard.
+    // `tabindex` makes a code block focusable, so that it can be scrolled sideways by keyboard.
     code: ({ text }) => `<pre tabindex="0"><code>${escapeHtml(text)}</code></pre>\n`,
     table(token) {
       return renderTable(token, this.parser);

@@ -1,6 +1,6 @@
 /**
- * Renders the manual that is installed with the program. Only files that its contents list are read, because operators
- * may keep files of their own in the program's folder, with secrets in them.
+ * Renders the manual that is installed with the program. Only files listed in its table of contents are read, because
+ * operators may keep their own files, with secrets, in the program's folder.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { escapeHtml } from "../../lib/escape-html.ts";
@@ -12,7 +12,7 @@ import { searchPage } from "./search-page.ts";
 
 export interface Manual {
   readonly sections: readonly Section[];
-  /** Whole pages in UTF-8, each with its `Content-Security-Policy`, by their paths. */
+  /** The rendered pages by path, each as UTF-8 HTML with its `Content-Security-Policy`. */
   readonly pages: ReadonlyMap<string, { readonly html: Uint8Array<ArrayBuffer>; readonly policy: string }>;
 }
 
@@ -24,13 +24,15 @@ function readPicture(folder: URL, path: string): string | undefined {
   return type && existsSync(file) ? `data:${type};base64,${readFileSync(file, "base64")}` : undefined;
 }
 
-/** A file that is not Markdown is shown as code. */
+/** Reads a page of the manual. A file that is not Markdown is wrapped as a code block. */
 function readMarkdown(folder: URL, { path, title }: Entry): string {
   const text = readFileSync(new URL(path, folder), "utf8");
   return path.endsWith(".md") ? text : `# ${title}\n\n\`${path}\`\n\n${text.replace(/^/gm, "    ")}`;
 }
 
-/** All pages by section, and below the current page its own headings. */
+/**
+ * Renders the sidebar: links to all pages, grouped by section, with the current page's headings listed under its link.
+ */
 function navigation(
   sections: readonly Section[],
   current: string,
@@ -48,13 +50,14 @@ function navigation(
     const open = entries.some(({ path }) => path === current) ? " open" : "";
     return `<details${open}><summary>${escapeHtml(title)}</summary><ul>\n${entries.map(item).join("")}</ul></details>\n`;
   });
-  // Without a script, a `details` cannot be open on wide screens and closed on narrow ones. So each has its own copy.
+  // Without a script, one `details` element cannot be open on wide screens and closed on narrow ones. So the list is
+  // rendered twice, once for each width.
   const list = groups.join("");
   return `<nav class="side" aria-label="Contents"><div class="wide">${list}</div>
 <details class="narrow"><summary>Contents</summary>${list}</details></nav>`;
 }
 
-/** Links to the pages before and after this one in its section. */
+/** Renders the links to the previous and next page in the current page's section. */
 function neighbours(sections: readonly Section[], current: string, root: string): string {
   const { entries = [] } = sections.find(({ entries }) => entries.some(({ path }) => path === current)) ?? {};
   const place = entries.findIndex(({ path }) => path === current);
@@ -65,7 +68,10 @@ function neighbours(sections: readonly Section[], current: string, root: string)
     : `<footer>${to("Previous", entries[place - 1])}${to("Next", entries[place + 1])}</footer>`;
 }
 
-/** `folder`: the program's. Files that are not installed there are left out. */
+/**
+ * Renders all pages of the manual from the program's folder, `folder`. Listed files that are not installed there are
+ * left out.
+ */
 export function renderManual(folder: URL): Manual {
   const isInstalled = ({ path }: Entry): boolean => existsSync(new URL(path, folder));
   const contents = { path: contentsPath, title: "Manual" };

@@ -1,6 +1,6 @@
 /**
- * The page of search results. It is the same for every query, and contains the manual's text and the library. The
- * browser searches, so a query costs the market no more than any other page.
+ * The manual's search results page. It is the same for every query, and embeds the manual's text and the MiniSearch
+ * library. The search runs in the browser, so a query costs the market no more than any other page.
  */
 import { readFileSync } from "node:fs";
 import { frame, hashSource, pagePolicy } from "./frame.ts";
@@ -10,7 +10,7 @@ import { createSearch, type Passage } from "./search.ts";
 export function searchPage(passages: readonly Passage[]): { html: string; policy: string } {
   const read = (path: string, base: string): string => readFileSync(new URL(path, base), "utf8");
   const library = import.meta.resolve("minisearch");
-  // The text may contain `</script>`.
+  // Escape "<", because the manual's text may contain `</script>`.
   const json = JSON.stringify(passages).replaceAll("<", "\\u003c");
   const body = `${read("./search.html", import.meta.url)}
 <!-- This page includes minisearch. ${read("../../LICENSE.txt", library)}-->

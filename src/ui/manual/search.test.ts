@@ -1,4 +1,4 @@
-/** Runs the scripts of the search page, on the real manual and on small ones. */
+/** Tests the search page by running its scripts, on the real manual and on a small made-up one. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
@@ -17,7 +17,7 @@ const { pages } = renderManual(programFolder);
 const htmlAt = (path: string): string => new TextDecoder().decode(pages.get(path)?.html);
 const search = searchOf(htmlAt("search.html"));
 
-test("an everyday query finds its guide first, and links to a heading", () => {
+test('searching the manual for a common term, such as "refund", ranks a heading of the matching guide first', () => {
   for (const [query, expected] of Object.entries({
     refund: "docs/amounts.md",
     backup: "docs/backups.md",
@@ -33,7 +33,7 @@ test("an everyday query finds its guide first, and links to a heading", () => {
   }
 });
 
-test("an identifier finds only sections that contain it, among them its reference", () => {
+test("searching for an identifier, such as a flag or metric name, finds its reference section and only sections that contain it", () => {
   for (const [query, expected] of Object.entries({
     "--ignore-archived": "docs/reference/commands.md#up",
     "--ignore-arch": "docs/reference/commands.md#up",
@@ -51,18 +51,18 @@ test("an identifier finds only sections that contain it, among them its referenc
   }
 });
 
-test("a part of an identifier finds it, and so do words of which only some occur", () => {
+test("a search matches part of an identifier, and ignores a query word that occurs nowhere in the manual", () => {
   assert.ok(search("lease_held").some(({ id }) => id === "docs/reference/metrics.md#front-ends"));
   assert.deepEqual(search("WSL qqq"), search("WSL"));
 });
 
-test("queries and results are bounded, and punctuation finds nothing", () => {
+test("a search returns at most 30 results, cuts off a very long query, and finds nothing for punctuation alone", () => {
   assert.equal(search("order").length, 30);
   for (const query of ["", "qqq", "(.*[\\", "--", `${"q".repeat(100_000)} order`])
     assert.deepEqual(search(query), []);
 });
 
-test("markup in the manual's text cannot end the page's script", () => {
+test("a \"</script>\" in the manual's text does not break the search page's script", () => {
   const text = "Write <!-- </script><script> for refunds.";
   const small = searchOf(searchPage([{ id: "a.md#b", page: "A", topics: "", heading: "B", text }]).html);
   assert.deepEqual(small("REFUND")[0]?.excerpt, ["Write <!-- </script><script> for ", "refunds", "."]);

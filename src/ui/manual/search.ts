@@ -3,39 +3,39 @@ import type MiniSearch from "minisearch";
 
 /** A heading, and the text up to the next heading. All fields are plain text. */
 export interface Passage {
-  /** The path of its page, `#`, and its anchor. */
+  /** The passage's link target: the path of its page, `#`, and the heading's anchor. */
   readonly id: string;
-  /** The title of its page. */
+  /** The title of the page that contains the passage. */
   readonly page: string;
-  /** In a page's first passage, what the manual's contents say about the page. Otherwise empty. */
+  /** For a page's first passage, the page's description in the table of contents. Empty for the other passages. */
   readonly topics: string;
   readonly heading: string;
   readonly text: string;
 }
 
 export interface Hit extends Pick<Passage, "id" | "page" | "heading"> {
-  /** A part of the text. The pieces at odd indexes are the words that matched. */
+  /** An excerpt of the passage, split into pieces. The pieces at odd indexes are the words that matched the query. */
   readonly excerpt: readonly string[];
 }
 
 /**
- * Returns a function that gives the best 30 passages for the first 100 characters of a query. The page contains the
- * source text of `createSearch`, so it must use nothing else from this module.
+ * Returns a search function, which finds the best 30 passages for the first 100 characters of a query. The source text
+ * of `createSearch` is copied into the search page, so it must not refer to anything else in this module.
  */
 export function createSearch(
   Index: typeof MiniSearch,
   passages: readonly Passage[],
 ): (query: string) => Hit[] {
-  /** An identifier such as `hold-changed` is one word. */
+  /** Splits text into words. An identifier such as `hold-changed` counts as one word. */
   const words = (text: string): string[] => text.match(/[\p{L}\p{N}]+(?:[-_][\p{L}\p{N}]+)*/gu) ?? [];
   const parts = (text: string): string[] => words(text.replace(/[-_]/g, " "));
-  /** Pages that rank below the guides. */
+  /** Matches the paths of reference and background pages, which rank below the guides. */
   const background = /^(CHANGELOG|CONTRIBUTING|ARCHITECTURE|docs\/(reference|design|course|published))/;
   const index = new Index<Passage>({
     fields: ["page", "topics", "heading", "text"],
     storeFields: ["page", "heading", "text"],
     tokenize: (text) => words(text).flatMap((word) => (/[-_]/.test(word) ? [word, ...parts(word)] : word)),
-    // A plural and its singular are one term.
+    // Strip a final "s", so that a plural matches its singular.
     processTerm: (word) => word.toLowerCase().replace(/(?<=\w{3})s$/, ""),
     searchOptions: {
       prefix: (term) => term.length > 1,
@@ -49,7 +49,8 @@ export function createSearch(
     const found = exact.length > 0 ? exact : index.search(query, { tokenize: parts, combineWith: "OR" });
     for (const hit of found) {
       if (background.test(hit.id)) hit.score *= 0.4;
-      // The query's words in sequence count more, and most at a passage's start, which names its subject.
+      // Boost passages that contain the query as an exact phrase, and more so if it is near the start, where a passage
+      // names its subject.
       const at = `${hit.heading} ${hit.text}`.toLowerCase().indexOf(query);
       if (at >= 0) hit.score *= at < 80 ? 3 : 2;
     }
@@ -57,7 +58,7 @@ export function createSearch(
       .sort((a, b) => b.score - a.score)
       .slice(0, 30)
       .map(({ id, page, heading, text, queryTerms }) => {
-        // Terms contain no character that is special in a pattern.
+        // The query terms need no escaping, because they contain no character that is special in a regular expression.
         const matched = new RegExp(`(?<![a-z])((?:${queryTerms.join("|")})[a-z]*)`, "i");
         const at = text.search(matched);
         const start = at < 60 ? 0 : text.indexOf(" ", at - 60) + 1;

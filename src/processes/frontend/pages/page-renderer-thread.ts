@@ -1,4 +1,4 @@
-/** The thread that renders lists, one at a time and with low priority. */
+/** The worker thread that renders pages of orders and of changes as JSON, one page at a time and at low priority. */
 import { parentPort, workerData } from "node:worker_threads";
 import { type ListPage, renderPage } from "../../../api/http/pages/render-page.ts";
 import { present } from "../../../lib/assert.ts";

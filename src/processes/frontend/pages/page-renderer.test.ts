@@ -32,7 +32,7 @@ for (const { length, threads } of [
   { length: 3, threads: 0 },
   { length: 3_000, threads: 1 },
 ])
-  test(`lists of ${length} orders start ${threads} threads, and a list that cannot be decoded does not affect others`, async (t) => {
+  test(`rendering lists of ${length} orders starts ${threads} worker threads, and an undecodable list does not affect the other lists`, async (t) => {
     const started = t.mock.fn();
     process.on("worker", started);
     t.after(() => process.off("worker", started));

@@ -1,6 +1,6 @@
 /**
- * Renders lists of orders and of changes in a separate thread. In the thread that serves orders, a few long lists at a time
- * would delay each order by tens of milliseconds.
+ * Renders lists of orders and of changes in a worker thread. If the main thread rendered them, a few concurrent long
+ * lists would delay each order by tens of milliseconds.
  */
 import type { Worker } from "node:worker_threads";
 import { type ListPage, type RenderedPage, renderPage } from "../../../api/http/pages/render-page.ts";
@@ -12,12 +12,14 @@ import type { CurrencyFormat } from "./page-renderer-thread.ts";
 
 const threadModule = moduleUrl("./page-renderer-thread.ts", import.meta.url);
 
-/** The thread needs little memory, because a page can be collected as soon as it is sent. */
+/**
+ * The worker's heap limits. It needs little memory, because each page can be garbage-collected as soon as it is sent.
+ */
 const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
 
 /**
- * The first short pages are rendered without the thread, whose start takes seconds on a busy machine. Their rows have at most
- * this many bytes in total, which take about ten milliseconds.
+ * The first short pages are rendered on the main thread, because starting the worker takes seconds on a busy machine.
+ * This is the budget for all those pages together, in bytes of rows. Rendering that much takes about ten milliseconds.
  */
 const inlineBytesMax = 32 * 1024;
 
@@ -53,7 +55,7 @@ export class PageRenderer implements ListRenderer {
   #start(): Worker {
     const thread = startThread(threadModule, this.#format, threadLimits);
     thread.on("message", (page: RenderedPage) => this.#waiting.shift()?.(page));
-    // The next list starts a new thread.
+    // If the thread fails or exits, the next call of `render` starts a new one.
     thread.on("error", () => this.#end(thread));
     thread.on("exit", () => this.#end(thread));
     return thread;

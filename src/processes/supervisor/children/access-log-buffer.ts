@@ -1,14 +1,18 @@
 /**
- * Passes a front-end's access log to its supervisor, many lines in one message. Only one message is under way at a time,
- * so a stalled supervisor causes dropped lines, but no memory growth or delay.
+ * Sends a front-end's access log to its supervisor, in batches of many lines. Only one batch is in flight at a time,
+ * and the buffer is bounded. If the supervisor stalls, the front-end drops lines instead of slowing down or using more
+ * memory.
  */
 
 /** Lines are batched for this long before they are sent. A front-end that is killed loses its current batch. */
 const batchIntervalMs = 20;
-/** The lines are ASCII, so characters are bytes. */
+/** The maximum size of the unsent lines. They are ASCII, so their string length equals their size in bytes. */
 const waitingBytesMax = 2 * 1024 * 1024;
 
-/** Sends lines, and the number of lines dropped after them. Resolves when the operating system has accepted the message. */
+/**
+ * Sends a batch of lines to the supervisor, with the number of lines that were dropped after that batch. Resolves when
+ * the operating system has accepted the message.
+ */
 export type SendLines = (lines: string, dropped: number) => Promise<void>;
 
 export class AccessLogBuffer {

@@ -3,7 +3,7 @@ import type { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
 import type { ToProcess } from "../../../protocol/process.ts";
 
-/** What the supervisor uses of a `ChildProcess`. It emits "message", "error", "exit" and "close". */
+/** The part of Node's `ChildProcess` that the supervisor uses. It emits "message", "error", "exit" and "close". */
 export interface Child
   extends Pick<ChildProcess, "pid" | "connected" | "kill">,
     Partial<Pick<ChildProcess, "stdout" | "stderr" | "killed" | "exitCode" | "signalCode">>,

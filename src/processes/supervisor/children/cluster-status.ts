@@ -1,11 +1,11 @@
-/** Combines the status of the whole market from the supervisor's knowledge and the last status of each process. */
+/** Builds the cluster status from the supervisor's own records and the latest status that each process has reported. */
 import type { LinkRules } from "../../../lib/net/link-faults.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import type { SupervisedProcess } from "./supervised-process.ts";
 
 type Row = ClusterStatus["processes"][number];
 
-/** The market's name, the path of its items in the API, and its replication protocol. */
+/** The market's name, the API path segment of its items (such as `stocks`), and the engine that replicates its log. */
 export interface NamedMarket {
   readonly name: string;
   readonly resource: string;
@@ -35,8 +35,8 @@ export function clusterStatus(
       ...((life === "ready" || life === "paused") && process.lastStatus),
     };
   });
-  // An old leader may not know yet that it was replaced: of the ready replicas that claim to lead, the one with the
-  // highest term leads.
+  // A former leader may not know yet that it was replaced. If several ready replicas report being the leader, choose
+  // the one with the highest term.
   const [leader] = rows
     .filter(({ up, state }) => up && state === "leader")
     .sort((a, b) => (b.term ?? 0) - (a.term ?? 0));
@@ -51,7 +51,7 @@ export function clusterStatus(
   };
 }
 
-/** Adds to each order replica its role in the group, if the leader has reported the members. */
+/** Adds to each order replica's status row its membership in the Raft group, if the leader has reported the members. */
 export function withMemberships(rows: readonly Row[], leader: Row | undefined): readonly Row[] {
   const members = leader?.members;
   return rows.map((row) => {

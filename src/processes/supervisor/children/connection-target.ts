@@ -1,11 +1,11 @@
 /**
- * A front-end as a target for connections to the public port: tells whether it responds, and passes client
- * connections to it.
+ * The supervisor's handle for passing client connections from the public port to one front-end. It also tracks whether
+ * that front-end responds.
  *
- * The supervisor keeps its copy of a connection open until the front-end has acknowledged it, which it does before it
- * reads a byte. If the front-end ends before that, nothing was read from the connection and another front-end can
- * serve it. Only one transfer to each front-end is in progress at a time, because a connection that was sent to a
- * paused process (SIGSTOP) cannot be taken back. Node sends handles one at a time anyway.
+ * The supervisor keeps its copy of a socket open until the front-end has acknowledged it, which the front-end does
+ * before it reads a byte. If the front-end exits before that, nothing was read from the connection, and another
+ * front-end can serve it. Only one transfer to each front-end is in progress at a time, because a connection that was
+ * sent to a paused process (SIGSTOP) cannot be taken back. Node sends handles one at a time anyway.
  */
 import type { Socket } from "node:net";
 import { assert } from "../../../lib/assert.ts";
@@ -27,7 +27,7 @@ export class ConnectionTarget {
   #child: Child | undefined;
   #respondedAt = Number.NEGATIVE_INFINITY;
   #isFull = false;
-  /** One ping at a time: more of them would pile up in the channel of a paused process. */
+  /** Only one ping is outstanding at a time, so that pings do not pile up in the IPC channel of a paused process. */
   #isPingPending = false;
   #transfer: Transfer | undefined;
   #listener: () => void = () => undefined;
@@ -37,7 +37,7 @@ export class ConnectionTarget {
     this.#isReady = isReady;
   }
 
-  /** Call `listener` after each response. */
+  /** Sets the function that is called whenever the front-end answers a ping or reports that it is ready. */
   onResponse(listener: () => void): void {
     this.#listener = listener;
   }
@@ -47,7 +47,8 @@ export class ConnectionTarget {
     this.#child = child;
     this.#respondedAt = Number.NEGATIVE_INFINITY;
     this.#isPingPending = false;
-    // "close" comes after the last message of the process, unlike "exit". "disconnect" is not emitted during a transfer.
+    // Wait for "close", because "exit" may come before the process's last message, and "disconnect" is not emitted
+    // during a socket transfer.
     child.once("close", () => this.#failed(child));
   }
 
@@ -65,22 +66,22 @@ export class ConnectionTarget {
     this.#listener();
   }
 
-  /** Call this when the process has sent `taken`. */
+  /** Call this when the front-end has acknowledged a connection with the message `taken`. */
   acknowledged(): void {
     this.#settle(this.#child?.pid === process.pid ? "moved" : "taken");
   }
 
-  /** When the current transfer began. Undefined if the front-end is free to receive a connection. */
+  /** When the current socket transfer began, or `undefined` if the front-end is free to receive a connection. */
   get busySinceMs(): number | undefined {
     return this.#transfer?.sinceMs;
   }
 
-  /** Whether the front-end has as many connections as it accepts, by its last response. */
+  /** Whether the front-end said in its last ping response that it has reached its connection limit. */
   get isFull(): boolean {
     return this.#isFull;
   }
 
-  /** Whether the front-end is ready and responds. */
+  /** Whether the front-end is ready, and has responded within the last `unresponsiveAfterMs`. */
   isResponsive(nowMs: number): boolean {
     return (
       nowMs - this.#respondedAt <= unresponsiveAfterMs && this.#isReady() && this.#child?.connected === true
@@ -88,9 +89,11 @@ export class ConnectionTarget {
   }
 
   /**
-   * Send a connection to the front-end. Call this only while no other transfer is in progress. Never rejects.
-   * `taken`: the caller must close its copy of the connection. `not-taken`: nothing was read from it, and another
-   * front-end can serve it. `moved`: the front-end runs in this process, and now owns the socket itself.
+   * Sends a connection to the front-end. Call this only while no other transfer is in progress. It never rejects, and
+   * resolves to:
+   * - `taken`: the front-end has the connection, and the caller must close its own copy.
+   * - `not-taken`: nothing was read from the connection, and another front-end can serve it.
+   * - `moved`: the front-end runs in this process, and now owns the socket itself.
    */
   send(socket: Socket): Promise<SendOutcome> {
     const child = this.#child;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EventClock, monotonicMs } from "./event-clock.ts";
 
-test("monotonic times are converted to Unix time without changing their order or distance", () => {
+test("converting monotonic timestamps to Unix time preserves their order and the intervals between them", () => {
   const clock = new EventClock();
   const reading = monotonicMs();
   const at = clock.unixMs(reading);
@@ -10,7 +10,7 @@ test("monotonic times are converted to Unix time without changing their order or
   assert.equal(Math.round((clock.unixMs(reading + 0.25) - at) * 1_000), 250);
 });
 
-test("the conversion follows a change of the wall clock", (t) => {
+test("after the system clock is set back, monotonic timestamps are converted to the new Unix time", (t) => {
   const clock = new EventClock();
   const before = clock.unixMs(monotonicMs());
   t.mock.method(Date, "now", () => before - 3_600_000);

@@ -1,7 +1,7 @@
 /**
- * Timestamps by which events of different processes can be sorted. All processes of a machine share its
- * monotonic clock, which is never set. The supervisor alone converts these times to Unix time for display, so the
- * conversion does not change their order.
+ * Timestamps for sorting the events of different processes. All processes on a machine share its monotonic clock, which
+ * never jumps. Only the supervisor converts these timestamps to Unix time for display, so the conversion preserves
+ * their order.
  */
 
 /** Reads the monotonic clock, in fractional milliseconds. Readings are comparable between all processes of one machine. */
@@ -10,13 +10,19 @@ export function monotonicMs(): number {
   return seconds * 1_000 + nanoseconds / 1e6;
 }
 
-/** Smaller differences between the clocks are ignored, because `Date.now()` returns whole milliseconds. */
+/**
+ * A change of the wall clock's offset from the monotonic clock is ignored up to this size, because `Date.now()` returns
+ * whole milliseconds.
+ */
 const driftToleranceMs = 5;
 
 export class EventClock {
   #offsetMs = Date.now() - monotonicMs();
 
-  /** Convert a monotonic time to Unix milliseconds. Follows the wall clock if that was set since the last call. */
+  /**
+   * Converts a monotonic timestamp to Unix milliseconds. If the wall clock was adjusted since the last call, the result
+   * uses the new time.
+   */
   unixMs(reading: number): number {
     const offsetMs = Date.now() - monotonicMs();
     if (Math.abs(offsetMs - this.#offsetMs) > driftToleranceMs) this.#offsetMs = offsetMs;

@@ -1,6 +1,7 @@
 /**
- * A role of a standalone market. It runs in the supervisor's process, and exchanges the same messages as a child process.
- * It cannot crash alone, because its timers, threads and locks would remain. So a crash ends the whole process.
+ * Runs one role (replica, catalog or front-end) of a standalone market inside the supervisor's process. The role
+ * exchanges the same messages with the supervisor as a child process would. If it crashes, the whole process exits,
+ * because the role's timers, threads and locks could not be cleaned up otherwise.
  */
 import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
@@ -11,7 +12,9 @@ import { type StartRole, SupervisedHost } from "./process-host.ts";
 import type { ProcessPlan } from "./supervised-process.ts";
 import type { ChannelEvents } from "./supervisor-channel.ts";
 
-/** As over IPC, the two sides share no objects, and undefined fields are absent. */
+/**
+ * Copies a message through JSON, as IPC does: sender and receiver share no objects, and undefined fields are dropped.
+ */
 const copyOf = <Message>(message: Message): Message => JSON.parse(JSON.stringify(message));
 
 export class InlineChild extends EventEmitter implements Child {
@@ -46,12 +49,15 @@ export class InlineChild extends EventEmitter implements Child {
   send(message: ToProcess, socket?: Socket): void {
     const copy = copyOf(message);
     setImmediate(() => {
-      // Resume the socket, to match a socket that arrives over IPC.
+      // Resume the socket, because a socket that arrives over real IPC is not paused either.
       if (this.connected) this.#role?.message(copy, socket?.resume());
     });
   }
 
-  /** The supervisor kills a role only while the market stops. The role is abandoned, and ends with the process. */
+  /**
+   * Reports the role as exited on SIGKILL, but does not really stop it. The supervisor kills a role only while the
+   * market stops, so the whole process exits soon.
+   */
   kill(signal?: NodeJS.Signals | number): boolean {
     if (signal === "SIGKILL") this.#end(null, signal);
     return true;
@@ -59,7 +65,8 @@ export class InlineChild extends EventEmitter implements Child {
 
   #receive(message: FromProcess): void {
     if (message.kind === "crashed") recordCrash(this.#directory, message.crash);
-    // The next start tries the entry again, because it may run a fixed version.
+    // Forget the recorded crash, so that the next start retries the log entry that caused it: that start may run a
+    // fixed version.
     if (message.kind === "failed") forgetCrash(this.#directory);
     this.emit("message", copyOf(message));
   }

@@ -1,4 +1,4 @@
-/** Plans the processes of a start: their names, ports, commands and configurations. */
+/** Plans the processes that one start of a market runs: their names, ports, commands and configurations. */
 
 import { randomBytes } from "node:crypto";
 import { mkdirSync } from "node:fs";
@@ -25,21 +25,23 @@ import { requirePublicPort } from "./public-port-failure.ts";
 import type { ProcessPlan } from "./supervised-process.ts";
 
 /**
- * V8 lets the young generation of a busy process grow to some hundred megabytes. This limit keeps a replica's memory
- * constant. With half as much, the orders of batches survive collections, and take a tenth more processor time.
+ * V8 lets the young generation of a busy process grow to several hundred megabytes. This limit keeps a replica's memory
+ * constant. With half this size, the objects of batched orders survive minor collections, and those orders take 10 %
+ * more CPU time.
  */
 const youngGenerationFlag = "--max-semi-space-size=16";
 /**
- * By default each process has four threads that compile and collect garbage, and stops until all of them have finished a
- * collection. With six processes on a busy machine, one of these threads is often waiting for a processor.
+ * Limits V8 to one helper thread. By default each process has four threads that compile and collect garbage, and it
+ * pauses until all four have finished a collection. With six processes on a busy machine, one of those threads is often
+ * waiting for a CPU.
  */
 const singleHelperThreadFlags = ["--v8-pool-size=1", "--no-parallel-scavenge"];
 /**
- * V8's memory reducer compacts the heap by a timer, which is due in all replicas at once. With 100,000 items that stops
- * orders for about 100 ms. Ordinary collections still free memory.
+ * Disables V8's memory reducer. It compacts the heap on a timer that fires in all replicas at once, which with 100,000
+ * items stops orders for about 100 ms. Ordinary collections still free memory.
  */
 const noMemoryReducerFlag = "--no-memory-reducer";
-/** Node warns that its function for stripping types is experimental; see lib/threads/start-thread.ts. */
+/** Suppresses Node's warning that its function for stripping types is experimental. See lib/threads/start-thread.ts. */
 const noExperimentalWarningFlag = "--disable-warning=ExperimentalWarning";
 const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
 
@@ -50,7 +52,7 @@ export interface RunSettings {
   /** The number of replies that each front-end caches. 0 disables the cache, and `undefined` selects the default. */
   readonly cache: number | undefined;
   readonly dialect: DialectName | undefined;
-  /** Whether orders of type `sell` require the token. */
+  /** Whether callers need the market's access token to place orders of type `sell`. */
   readonly guardsSells: boolean;
   readonly allowedOrigins: readonly string[];
   readonly keepAliveMs: number;
@@ -77,7 +79,7 @@ export interface LayoutOptions {
   readonly engine: Engine;
   /** The address of an external engine. */
   readonly engineUrl?: string | undefined;
-  /** How the market's other hosts reach this one, and its number among them. */
+  /** How the market's other hosts reach this host, and this host's number in the market. */
   readonly outside?: InterHostAddress | undefined;
   readonly runSettings: RunSettings;
   readonly output: HostOutput;
@@ -94,19 +96,25 @@ export interface InterHostAddress {
 
 export interface Layout {
   readonly run: string;
-  /** The source of ports for replicas that are added later. */
+  /** Allocates ports for replicas that are added later. */
   readonly ports: PortBlocks;
   readonly publicAddress: Address;
   /**
-   * With TLS: a loopback port that serves plain HTTP, for the subcommands and the console. They could not verify the
-   * certificate, which names the market's public host and may be self-signed.
+   * Set only with TLS: a loopback address that serves plain HTTP to the subcommands and the console. They cannot use
+   * TLS, because the certificate names the market's public host and may be self-signed.
    */
   readonly plainAddress: Address | undefined;
   readonly orders: readonly ServiceAddress[];
   readonly catalogs: readonly ServiceAddress[];
-  /** A single front-end has the public address; several have one address each. */
+  /**
+   * A single front-end listens on the public address itself. If there are several, each has an internal address of its
+   * own.
+   */
   readonly frontends: readonly ServiceAddress[];
-  /** Where other hosts reach the order replicas, by name, and this supervisor. */
+  /**
+   * The addresses at which other hosts reach this host's order replicas, by replica name. `control` is the same for
+   * this supervisor.
+   */
   readonly outside: Map<string, Required<Address>>;
   readonly control: Required<Address> | undefined;
   readonly plans: readonly ProcessPlan[];
@@ -186,11 +194,13 @@ function planOf(
   return startInline === undefined ? plan : { ...plan, inline: () => startInline(plan, directory) };
 }
 
-/** The opened cluster, plus the further configuration that its processes need. */
+/**
+ * The contents of the opened data directory, plus the tokens and other configuration that the market's processes need.
+ */
 export interface ConfiguredCluster extends OpenedCluster, Tokens {
-  /** The token for subcommands on this machine. See `FrontendConfig`. */
+  /** The token with which subcommands on this machine authenticate. See `FrontendConfig`. */
   readonly localToken?: string;
-  /** The file with the commands that create a large market. */
+  /** The file that holds the commands which create a market with many initial items. */
   readonly bootstrapFile: string | undefined;
 }
 
@@ -236,7 +246,7 @@ function orderConfig(
   };
 }
 
-/** The configurations of all processes. `remoteReplicas` lists the order replicas of other hosts. */
+/** Builds the configuration of every process on this host. `remoteReplicas` lists the order replicas of other hosts. */
 export function configsOf(
   options: LayoutOptions,
   layout: Layout,
@@ -284,7 +294,10 @@ export function configsOf(
   ];
 }
 
-/** The published protocol (lab/course) has one front-end, one catalog, and the replicas. */
+/**
+ * Builds the process configurations for the course's published protocol (lab/course), which has one front-end, one
+ * catalog, and the replicas.
+ */
 function courseConfigsOf(
   { directory, runSettings: { cache = 64, dialect } }: LayoutOptions,
   { orders, catalogs: [first], frontends }: Layout,

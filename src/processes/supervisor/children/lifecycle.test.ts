@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becameReady, exited, type Lifecycle, neverStarted, restartTimes, spawned } from "./lifecycle.ts";
 
-/** The delays before the restarts of a process that exits `count` times, each time after it was ready for this long. */
+/**
+ * Returns the restart delays of a process that exits `count` times, each time after being ready for `readyForMs`. With
+ * `undefined`, it never becomes ready.
+ */
 function delays(count: number, readyForMs: number | undefined, lifecycle = neverStarted): (number | null)[] {
   return Array.from({ length: count }, () => {
     lifecycle = spawned(lifecycle);
@@ -21,7 +24,7 @@ test("a process that never becomes ready is not restarted after its fifth exit",
   assert.deepEqual(delays(5, undefined), [0, 100, 200, 400, null]);
 });
 
-test("after ten seconds of being ready, a process is restarted immediately again", () => {
+test("a process that exits after being ready for ten seconds is restarted without delay, and its backoff is reset", () => {
   const late: Lifecycle = { ...neverStarted, delayMs: 5_000 };
   assert.deepEqual(delays(2, restartTimes.stableAfterMs, late), [0, 0]);
   assert.deepEqual(delays(1, restartTimes.stableAfterMs - 1, late), [5_000]);
@@ -29,14 +32,14 @@ test("after ten seconds of being ready, a process is restarted immediately again
   assert.deepEqual(delays(1, 0, recovered), [restartTimes.backoffFirstMs]);
 });
 
-test("becoming ready, however briefly, resets the count of exits", () => {
+test("a process's count of exits during startup is reset when it becomes ready, however briefly", () => {
   assert.equal(
     exited(becameReady({ ...neverStarted, exitsBeforeReady: 4 }, 0), 1).lifecycle.exitsBeforeReady,
     0,
   );
 });
 
-test("a process whose start cannot succeed enters the failed state, and one told to stay down enters the down state", () => {
+test("a process is not restarted after it reported that it cannot start, or after it was told to stay down", () => {
   const starting = spawned(neverStarted);
   const refused = exited({ ...starting, failure: "wrong data" }, 0);
   assert.deepEqual([refused.lifecycle.state, refused.restartInMs], ["failed", null]);

@@ -19,11 +19,11 @@ export interface Lifecycle {
   readonly state: LifecycleState;
   /** Whether the process is restarted when it exits. */
   readonly desired: "running" | "down";
-  /** The number of all restarts after an exit. */
+  /** How often the process has been restarted after an exit, in total. */
   readonly restarts: number;
   /** When the process became ready. Undefined while it is still starting. */
   readonly readyAtMs: number | undefined;
-  /** Why the start cannot succeed, as the process reported it. */
+  /** The reason that the process gave for why it cannot start. */
   readonly failure: string | undefined;
   /** The delay before the next restart. */
   readonly delayMs: number;
@@ -34,7 +34,9 @@ export interface Lifecycle {
 export const restartTimes = {
   backoffFirstMs: 100,
   backoffMaxMs: 5_000,
-  /** A process that was ready for this long is restarted immediately again. */
+  /**
+   * A process that has been ready for this long counts as stable: after its next exit, it is restarted without delay.
+   */
   stableAfterMs: 10_000,
   exitsBeforeReadyMax: 5,
 } as const;
@@ -58,7 +60,7 @@ export function becameReady(lifecycle: Lifecycle, nowMs: number): Lifecycle {
   return { ...lifecycle, state: "ready", readyAtMs: nowMs, failure: undefined };
 }
 
-/** An operator starts the process: its earlier exits do not count any more. */
+/** Records that an operator has asked to start the process. This resets its restart delay and its count of exits. */
 export function startRequested(lifecycle: Lifecycle): Lifecycle {
   return { ...lifecycle, desired: "running", ...noExits };
 }

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { noLinkRules } from "../../../lib/net/link-faults.ts";
 import { areLinked, rulesFor, withCut, withSlow } from "./link-rules.ts";
 
-test("a cut blocks both directions unless it is one-way, and repeating it changes nothing", () => {
+test("cutting a link blocks both directions unless the cut is one-way, and cutting it again changes nothing", () => {
   const oneWay = withCut(noLinkRules, "order-1", "order-2", true);
   assert.deepEqual(oneWay.cuts, [{ from: "order-1", to: "order-2" }]);
   const bothWays = withCut(oneWay, "order-2", "order-1", false);
@@ -16,7 +16,7 @@ test("a cut blocks both directions unless it is one-way, and repeating it change
   assert.equal(withCut(bothWays, "order-1", "order-3", false).cuts.length, 4);
 });
 
-test("the last rule for a slow process replaces earlier ones, and a delay of 0 removes it", () => {
+test("slowing a process's links replaces its earlier delay rule, and a delay of 0 removes the rule", () => {
   const first = withSlow(noLinkRules, { name: "order-1", delayMs: 10, loss: 0 });
   const both = withSlow(first, { name: "order-2", delayMs: 0, loss: 0.1 });
   const changed = withSlow(both, { name: "order-1", delayMs: 20, loss: 0 });
@@ -27,7 +27,7 @@ test("the last rule for a slow process replaces earlier ones, and a delay of 0 r
   assert.deepEqual(withSlow(first, { name: "order-1", delayMs: 0, loss: 0 }).slows, []);
 });
 
-test("a process receives only the cuts that involve it, and its own delay", () => {
+test("a process is sent only the link cuts that involve it, and only its own delay rule", () => {
   const cut = withCut(noLinkRules, "order-1", "order-2", true);
   const rules = withSlow(cut, { name: "order-2", delayMs: 10, loss: 0 });
   assert.deepEqual(rulesFor(rules, "order-1"), cut);
@@ -35,7 +35,7 @@ test("a process receives only the cuts that involve it, and its own delay", () =
   assert.equal(rulesFor(rules, "order-3"), noLinkRules);
 });
 
-test("order replicas have links to all processes, catalogs and front-ends only to other roles", () => {
+test("order replicas have network links to all processes, but two catalogs or two front-ends have no link", () => {
   assert.ok(areLinked("order", "order") && areLinked("order", "catalog") && areLinked("frontend", "order"));
   assert.ok(areLinked("catalog", "frontend"));
   assert.ok(!areLinked("catalog", "catalog") && !areLinked("frontend", "frontend"));

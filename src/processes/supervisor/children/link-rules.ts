@@ -1,6 +1,7 @@
 /**
- * The rules for links that were cut or slowed on purpose. The supervisor keeps them in memory until `heal`. These
- * functions add rules and select those that concern one process. lib/net/link-faults.ts applies them.
+ * Rules that cut or slow the network links between processes, for fault injection. The supervisor keeps them in memory
+ * until the `heal` subcommand. These functions add rules, and select those that concern one process.
+ * lib/net/link-faults.ts applies them.
  */
 import { type LinkRules, type LinkSlow, noLinkRules } from "../../../lib/net/link-faults.ts";
 import type { ProcessConfig } from "../../../protocol/process.ts";
@@ -12,7 +13,7 @@ export function areLinked(one: Role, other: Role): boolean {
   return one === "order" || other === "order" || one !== other;
 }
 
-/** Block traffic from `a` to `b` and, unless `oneWay`, from `b` to `a`. */
+/** Returns the rules plus a cut that blocks traffic from `a` to `b` and, unless `oneWay`, from `b` to `a`. */
 export function withCut(rules: LinkRules, a: string, b: string, oneWay: boolean): LinkRules {
   const added = [{ from: a, to: b }, ...(oneWay ? [] : [{ from: b, to: a }])];
   const others = rules.cuts.filter((cut) =>
@@ -21,14 +22,17 @@ export function withCut(rules: LinkRules, a: string, b: string, oneWay: boolean)
   return { ...rules, cuts: [...others, ...added] };
 }
 
-/** Replaces the earlier rule for the process. A delay of 0 without loss only removes it. */
+/**
+ * Returns the rules with a new delay and loss rate for one process, replacing its earlier ones. If both are 0, the
+ * process's rule is removed.
+ */
 export function withSlow(rules: LinkRules, slow: LinkSlow): LinkRules {
   const others = rules.slows.filter(({ name }) => name !== slow.name);
   const isSlow = slow.delayMs > 0 || slow.loss > 0;
   return { ...rules, slows: isSlow ? [...others, slow] : others };
 }
 
-/** The rules that concern this process; the constant `noLinkRules` if there are none. */
+/** Returns the link rules that involve the named process, or the constant `noLinkRules` if there are none. */
 export function rulesFor(rules: LinkRules, name: string): LinkRules {
   const cuts = rules.cuts.filter(({ from, to }) => from === name || to === name);
   const slows = rules.slows.filter((slow) => slow.name === name);

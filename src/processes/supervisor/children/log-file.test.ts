@@ -22,7 +22,7 @@ function pathOf(t: TestContext): string {
   return join(directory, "order-1.log");
 }
 
-test("when the file is closed it has all lines in order, and later ones are dropped", async (t) => {
+test("closing a log file writes all pending lines in order, and lines appended afterwards are dropped", async (t) => {
   // Mock the timers, because on a busy machine `close` could time out.
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const path = pathOf(t);
@@ -34,7 +34,7 @@ test("when the file is closed it has all lines in order, and later ones are drop
   assert.equal(readFileSync(path, "utf8"), lines.join(""));
 });
 
-test("the log uses at most two files of 4 MiB, and keeps the newest lines", async (t) => {
+test("a log file is rotated at 4 MiB, and only the two newest files are kept", async (t) => {
   const path = pathOf(t);
   const file = new LogFile(path);
   for (let i = 0; i < 50; i++) {
@@ -50,7 +50,10 @@ test("the log uses at most two files of 4 MiB, and keeps the newest lines", asyn
   assert.match(readFileSync(path, "utf8"), /\n49 x+\n$/);
 });
 
-/** The current content of the pipe. Waiting for more would block the event loop. */
+/**
+ * Reads what is in the pipe now, and returns the number of bytes. It does not wait for more, which would block the
+ * event loop.
+ */
 function readSome(pipe: number, into: Buffer): number {
   try {
     return readSync(pipe, into);
@@ -60,7 +63,7 @@ function readSome(pipe: number, into: Buffer): number {
   }
 }
 
-test("a hung disk does not block callers, and excess lines are dropped", async (t) => {
+test("appending to a log file does not block when the disk hangs; lines that overflow the buffer are dropped", async (t) => {
   const path = pathOf(t);
   execFileSync("mkfifo", [path]);
   // Nothing reads the pipe until the end, so writes block when the pipe's buffer is full.
@@ -70,7 +73,8 @@ test("a hung disk does not block callers, and excess lines are dropped", async (
   const line = Buffer.alloc(64 * 1024, "x");
   for (let i = 0; i < 1_000; i++) file.append(line);
   await file.close();
-  // Let the pending write finish: its thread would keep this process from exiting.
+  // Drain the pipe so that the pending write finishes. Otherwise its blocked thread would keep this test process from
+  // exiting.
   const written = file.written();
   let isWritten = false;
   void written.then(() => {

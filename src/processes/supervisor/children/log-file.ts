@@ -12,7 +12,7 @@ import { within } from "../../../lib/waiting.ts";
 
 const fileBytesMax = 4 * 1024 * 1024;
 const waitingBytesMax = 1024 * 1024;
-/** `close` waits this long for the disk; after that the last lines may be lost. */
+/** How long `close` waits for pending writes. After that, the last lines may be lost. */
 const closeTimeoutMs = 500;
 
 export class LogFile {
@@ -36,7 +36,7 @@ export class LogFile {
     this.#writing ??= this.#writeAll();
   }
 
-  /** Resolves when nothing waits to be written. */
+  /** Resolves when no lines are left to write. */
   async written(): Promise<void> {
     await this.#writing;
   }
@@ -58,13 +58,13 @@ export class LogFile {
         await appendFile(this.#path, lines, { mode: 0o600 });
         this.#bytes += lines.length;
       } catch {
-        // Lines that cannot be written are dropped: see the comment at the top.
+        // Drop lines that cannot be written: a failing disk must not stop the supervisor.
       }
     }
     this.#writing = undefined;
   }
 
-  /** The waiting lines that fit into the current file, but at least one. */
+  /** Removes and returns as many queued lines as fit into the current file. It always takes at least one line. */
   #takeLines(): Buffer {
     let count = 0;
     let bytes = 0;

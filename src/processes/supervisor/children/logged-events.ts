@@ -5,14 +5,17 @@ import { join } from "node:path";
 import { parseJsonObject } from "../../../lib/json-object.ts";
 import type { TimelineEvent } from "../../../protocol/timeline.ts";
 
-/** Parses a time such as `2026-12-17T06:44:11.295123Z`. `Date.parse` ignores the microseconds. */
+/**
+ * Parses a time such as `2026-12-17T06:44:11.295123Z` to Unix milliseconds, keeping the microseconds that `Date.parse`
+ * ignores.
+ */
 function unixMs(time: string): number {
   return Date.parse(time) + Number(time.slice(23, 26)) / 1_000;
 }
 
 function readLine(line: string): readonly TimelineEvent[] {
   const { time, level: _, process, event: kind, ...fields } = parseJsonObject(line) ?? {};
-  // A line is incomplete after the disk was full or the supervisor was killed.
+  // Skip plain output, and lines that are incomplete because the disk was full or the supervisor was killed.
   if (typeof time !== "string" || typeof process !== "string" || kind === "printed") return [];
   return [{ at: unixMs(time), process, event: { kind, ...fields } as TimelineEvent["event"] }];
 }

@@ -12,8 +12,9 @@ export interface HostStatus {
 const roles = ["order", "catalog", "frontend", "course"];
 
 /**
- * `own` is the status of this host. Its processes are listed first among those of the same role. The highest term decides
- * who leads, because a former leader may not know yet that it was replaced.
+ * Merges this host's status (`own`) with those of the other hosts. Within each role, this host's processes are listed
+ * first. If hosts disagree about the leader, the highest term wins, because a former leader may not know yet that it
+ * was replaced.
  */
 export function mergeHostStatuses(own: ClusterStatus, others: readonly HostStatus[]): ClusterStatus {
   if (others.length === 0) return own;

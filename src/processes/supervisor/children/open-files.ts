@@ -13,11 +13,11 @@ export function openFilesMax(): number | undefined {
 }
 
 /**
- * Reads the limit from Node's diagnostic report, which takes about 10 ms. Without `excludeNetwork` it would also wait
- * for a name server.
+ * Reads the open-file limit from Node's diagnostic report, which takes about 10 ms. Without `excludeNetwork`, creating
+ * the report would also wait for DNS look-ups.
  */
 function reportedLimit(): number | string | undefined {
-  // Node's types lack this property.
+  // Node's type declarations lack `excludeNetwork`.
   const report = process.report as NodeJS.ProcessReport & { excludeNetwork: boolean };
   const { excludeNetwork } = report;
   report.excludeNetwork = true;

@@ -1,11 +1,11 @@
-/** Responses are matched to pending requests. */
+/** Tests how `PendingRequests` matches responses to requests. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PendingRequests } from "./pending-requests.ts";
 
 const timeoutMs = 60_000;
 
-test("a shared request is sent once for all concurrent callers, and again for later ones", async () => {
+test("concurrent callers of `openShared` share one request, and a caller after its response sends a new request", async () => {
   const tickets = new PendingRequests<string>();
   const asked: number[] = [];
   const ask = (ticket: number): unknown => asked.push(ticket);

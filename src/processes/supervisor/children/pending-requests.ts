@@ -1,6 +1,6 @@
 /**
- * Requests that wait for the response of another process, each with a timeout. A request and its response have the
- * same `ticket`.
+ * Tracks requests that are waiting for a response from another process, each with a timeout. A response is matched to
+ * its request by a number, the `ticket`.
  */
 
 const pendingRequestsMax = 1_000;
@@ -11,8 +11,8 @@ export class PendingRequests<T> {
   #shared: Promise<T | undefined> | undefined;
 
   /**
-   * `ask` sends the request. Resolves to the response, or to `undefined` after `timeoutMs`, or at once if `pendingRequestsMax`
-   * requests are open.
+   * Registers a request, and calls `ask` to send it. Resolves to the response, or to `undefined` after `timeoutMs`.
+   * Resolves to `undefined` at once if `pendingRequestsMax` requests are already pending.
    */
   open(timeoutMs: number, ask: (ticket: number) => void): Promise<T | undefined> {
     if (this.#pending.size >= pendingRequestsMax) return Promise.resolve(undefined);
@@ -35,14 +35,14 @@ export class PendingRequests<T> {
     return this.#shared;
   }
 
-  /** A response has arrived. It is ignored if its request has timed out. */
+  /** Resolves the request with this ticket number. Does nothing if that request has already timed out. */
   settle(ticket: number, answer: T | undefined): void {
     const resolve = this.#pending.get(ticket);
     this.#pending.delete(ticket);
     resolve?.(answer);
   }
 
-  /** The other process has exited: resolve all requests to `undefined`. */
+  /** Resolves all pending requests to `undefined`. Call this when the other process has exited. */
   abandonAll(): void {
     for (const ticket of [...this.#pending.keys()]) this.settle(ticket, undefined);
   }

@@ -29,7 +29,7 @@ test("a process reports SIGTERM to its supervisor, and stops when the supervisor
   assert.deepEqual(await once(child, "exit"), [0, null]);
 });
 
-test("under an older supervisor that does not handle SIGTERM reports, a process stops cleanly by itself", async (t) => {
+test("a process stops cleanly by itself on SIGTERM if its supervisor is too old to handle a report of the signal", async (t) => {
   const child = await started(t, {});
   let said = "";
   child.stdout?.on("data", (chunk: Buffer) => {
@@ -41,7 +41,7 @@ test("under an older supervisor that does not handle SIGTERM reports, a process 
   assert.equal(said, "stopped in order\n");
 });
 
-test("unknown messages of a newer supervisor are ignored", async (t) => {
+test("a process ignores messages of an unknown kind from a newer supervisor", async (t) => {
   const child = await started(t, {});
   child.send({ kind: "of a later version" });
   child.send({ kind: "ping" });

@@ -1,4 +1,7 @@
-/** A role's end of the channel to its supervisor: receives the configuration, starts the role, and answers requests. */
+/**
+ * The child process's side of the channel to its supervisor. It receives the configuration, starts the role (replica,
+ * catalog or front-end), and answers the supervisor's requests.
+ */
 import { Socket } from "node:net";
 import { latestRules } from "../../../app/schema.ts";
 import { OperatingFailure } from "../../../lib/failure.ts";
@@ -34,12 +37,12 @@ export type StartRole = (config: ProcessConfig, host: ProcessHost) => Promise<Ru
 /** How long to wait for a response of the supervisor. */
 const responseTimeoutMs = 2_000;
 
-/** A process that stops waits this long until the supervisor has the last lines of its access log. */
+/** How long a stopping process waits for the last lines of its access log to reach the supervisor. */
 const accessLogFlushTimeoutMs = 250;
 
 /**
- * The supervisor resends a replica's fitness every second. The value expires, so that a stalled supervisor cannot block
- * the market.
+ * How long a replica trusts the supervisor's rating of its fitness to lead, which is resent every second. After that
+ * the replica assumes that it is fit, so that a stalled supervisor cannot leave the market without a leader.
  */
 const fitnessValidMs = 10_000;
 
@@ -48,7 +51,7 @@ function requireResponse<Answer>(answer: Answer | undefined): Answer {
   throw new OperatingFailure("unavailable", "The supervisor does not respond.");
 }
 
-/** The metrics that every process has. */
+/** Returns the memory, CPU, start time and event loop metrics, which every process reports. */
 function processSamples(): readonly Sample[] {
   const { user, system } = process.cpuUsage();
   const startedMs = performance.timeOrigin;
@@ -83,7 +86,7 @@ export class SupervisedHost implements ProcessHost {
   #running: RunningProcess | undefined;
   #scratch: ScratchRole | undefined;
   #stopping = false;
-  /** The order replicas, if they have changed since the start. */
+  /** The addresses of the order replicas, if the supervisor has sent an update since this process started. */
   #orders: readonly ServiceAddress[] | undefined;
   #onReplicas: (orders: readonly ServiceAddress[]) => void = () => {};
   #isDraining = false;
@@ -96,7 +99,8 @@ export class SupervisedHost implements ProcessHost {
     channel.listen({
       message: (message, handle) => this.#receive(message, handle),
       signalled: () => {
-        // An older supervisor does not know this message, and expects each process to stop by itself.
+        // An older supervisor does not know the message `told-to-end`, and expects each process to stop by itself on a
+        // signal.
         if (this.#supervisorHandlesSignals) this.#send({ kind: "told-to-end" });
         else void this.#stop();
       },
@@ -277,12 +281,16 @@ export class SupervisedHost implements ProcessHost {
     await Promise.all([this.#scratch?.started, earlier?.stop()]);
   }
 
-  /** Acknowledges the connection before reading from it: see `taken` in protocol/process.ts. */
+  /**
+   * Acknowledges a client connection to the supervisor, and only then lets the role read from it. See `taken` in
+   * protocol/process.ts.
+   */
   #acceptConnection(handle: unknown): void {
     this.#send({ kind: "taken" }, () => {
       // A connection that was closed during the transfer arrives without its socket.
       if (!(handle instanceof Socket)) return;
-      // The default for accepted connections: a client may close its sending side and still read the reply.
+      // Match the default for directly accepted connections: a client may close its sending side and still read the
+      // reply.
       handle.allowHalfOpen = true;
       if (this.#running?.connection === undefined) handle.destroy();
       else this.#running.connection(handle);
@@ -300,7 +308,8 @@ export class SupervisedHost implements ProcessHost {
   async #stop(): Promise<void> {
     const again = this.#stopping;
     this.#stopping = true;
-    // Still starting: no request was accepted, and the files are crash-safe at any time.
+    // A process that is still starting can exit at once: it has accepted no request, and its files are always
+    // crash-safe.
     if (this.#running === undefined) return this.#channel.exit(0);
     if (again) return;
     try {

@@ -31,7 +31,7 @@ const happened = (event: TimelineEvent["event"]): TimelineEvent => ({
   event,
 });
 
-test("each line is one JSON object with time, level, process, event and the event's fields", async (t) => {
+test("each line of a process's log file is a JSON object with time, level, process, event and the event's fields", async (t) => {
   const { log, path } = open(t);
   const time = "2025-12-06T05:46:40.000250Z";
   log.logEvent(happened({ kind: "vote-granted", term: 3, to: 2 }));
@@ -43,7 +43,7 @@ test("each line is one JSON object with time, level, process, event and the even
   ]);
 });
 
-test("output of a process is one record, and its last lines are kept in memory", async (t) => {
+test("a chunk of a process's output is logged as one record, and its last lines are also kept in memory", async (t) => {
   const { log, path } = open(t);
   log.logOutput(Buffer.from('fatal: Error: "no"\n  at x.ts:1\n'));
   await log.close();
@@ -55,7 +55,7 @@ test("output of a process is one record, and its last lines are kept in memory",
   assert.deepEqual(log.lastLines(1), []);
 });
 
-test("lines after the log was closed are dropped", async (t) => {
+test("output that arrives after a process's log was closed is dropped", async (t) => {
   const { log, path } = open(t);
   await log.close();
   log.logOutput(Buffer.from("late"));

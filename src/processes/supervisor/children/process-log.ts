@@ -1,8 +1,8 @@
 /**
- * The log file of one process, with its events and its output (log-record.ts). The supervisor writes it, because it
- * receives all of this anyway and still runs when the process has died.
+ * The log file of one process, with its events and its output (log-record.ts). The supervisor writes the file, because
+ * it receives the events and output anyway, and is still running when the process has died.
  *
- * The last lines of the process's output are kept in memory too, to be shown when the process fails.
+ * The last lines of the process's output are also kept in memory, to be shown when the process fails.
  */
 
 import { appendFileSync } from "node:fs";
@@ -12,9 +12,9 @@ import { LogFile } from "./log-file.ts";
 
 const tailBytesMax = 2_048;
 
-/** The standard output of `up`. No method blocks. */
+/** Writes to the standard output of `bazaar up`. None of its methods blocks. */
 export interface HostOutput {
-  /** Receives a log record of a process's own output. */
+  /** Receives the log record of text that a process has printed. */
   printed(line: string): void;
   /** Receives access log lines, and the number of lines that the front-end dropped. */
   requests(lines: string, dropped: number): void;
@@ -36,13 +36,18 @@ export class ProcessLog {
     this.#file = new LogFile(path);
   }
 
-  /** Write an event. Commits are left out: they are reported only while someone watches, and then many times a second. */
+  /**
+   * Logs an event, except for commit events: those are reported only while someone is watching the market, and then
+   * many times a second.
+   */
   logEvent({ at, event }: TimelineEvent): void {
     const { kind, ...fields } = event;
     if (kind !== "entries-committed") this.#write(at, levelOf(event), kind, fields);
   }
 
-  /** Write output of the process. Its level is `error`, because processes print only when something is wrong. */
+  /**
+   * Logs text that the process has printed. The level is `error`, because processes print only when something is wrong.
+   */
   logOutput(chunk: Buffer): void {
     const text = chunk.toString("utf8");
     this.#tail = (this.#tail + text).slice(-tailBytesMax);
@@ -50,7 +55,7 @@ export class ProcessLog {
     this.#output?.printed(line);
   }
 
-  /** Writes output synchronously, because the supervisor's own process is about to exit. */
+  /** Logs text with a synchronous write, for use when the supervisor's own process is about to exit. */
   logBeforeExit(text: string): void {
     const line = logLine({
       at: Date.now(),
@@ -66,12 +71,15 @@ export class ProcessLog {
     }
   }
 
-  /** Requests are not written to the file: they would push the process's events out of it within seconds. */
+  /**
+   * Passes access log lines to standard output. They are not written to the log file, where they would displace the
+   * process's events within seconds.
+   */
   logRequests(lines: string, dropped: number): void {
     this.#output?.requests(lines, dropped);
   }
 
-  /** Forget the output from before a restart. */
+  /** Discards the last output lines that are kept in memory. Call this when the process restarts. */
   clearTail(): void {
     this.#tail = "";
   }
@@ -90,7 +98,7 @@ export class ProcessLog {
     return line;
   }
 
-  /** Output that is still in the pipes of a process that has exited is dropped. */
+  /** Closes the log file. Output that arrives later from the pipes of an exited process is dropped. */
   close(): Promise<void> {
     return this.#file.close();
   }

@@ -1,4 +1,7 @@
-/** Subcommands with `leader` or `followers` during a leadership transfer, and without a leader. The replicas are small Node scripts. */
+/**
+ * Tests how subcommands resolve the names `leader` and `followers` during a leadership transfer, and when there is no
+ * leader. The replicas are small Node scripts.
+ */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -12,7 +15,10 @@ import { ProcessLog } from "./process-log.ts";
 import { processesNamed } from "./process-selection.ts";
 import { Supervisor } from "./supervisor.ts";
 
-/** order-1 leads and is transferring leadership to order-3, which takes over when order-1 is asked to keep leading. */
+/**
+ * The script of a fake replica. order-1 is the leader, and is transferring leadership to order-3. The transfer
+ * completes just when order-1 is asked to keep leading.
+ */
 const replica = `
 const { existsSync, writeFileSync } = require("node:fs");
 const [, id, handedOver, knownRules] = process.argv;
@@ -35,7 +41,10 @@ process.on("disconnect", () => process.exit(1));
 process.send({ kind: "ready" });
 `;
 
-/** Without `knownRules`, the replicas are of an older version, which exits when it gets the unknown request. */
+/**
+ * Starts a supervisor with three fake replicas in mid-transfer. Without `knownRules` they imitate an older version,
+ * which exits on the unknown `lead-on` request.
+ */
 async function handingOver(t: TestContext, ...knownRules: readonly string[]): Promise<Supervisor> {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-named-"));
   const plans = [1, 2, 3].map((id) => {
@@ -68,7 +77,7 @@ const marketOf = (supervisor: Supervisor): ControlledMarket => ({
   stop: () => assert.fail("nobody stops it"),
 });
 
-test("`cut leader` applies to the next leader while leadership is being transferred", async (t) => {
+test("during a leadership transfer, `cut leader` cuts the links of the new leader", async (t) => {
   const supervisor = await handingOver(t, "2");
   const request = { verb: "cut", a: "leader", b: "followers", oneWay: true } as const;
   const reply = await handleControlRequest(marketOf(supervisor), request);

@@ -1,26 +1,29 @@
-/** Resolves the NAME of a subcommand to processes: one by its own name, or several by their role, such as `followers`. */
+/**
+ * Resolves a subcommand's NAME argument to processes. NAME is either one process's name, or a group such as
+ * `followers`.
+ */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { matchesProcessName, processGroups } from "../../../lib/command-line/process-groups.ts";
 import type { SupervisedProcess } from "./supervised-process.ts";
 import type { Supervisor } from "./supervisor.ts";
 
-/** An election or a leadership transfer takes less than this. */
+/** How long to wait for a leader. An election or a leadership transfer takes less than this. */
 const leaderTimeoutMs = 2_000;
 const leaderPollMs = 20;
 /** The leader is asked not to transfer leadership for this long, so that it still leads when the subcommand takes effect. */
 const keepLeadingMs = 1_000;
 
 /**
- * The current leader, which has agreed not to transfer its leadership for `keepLeadingMs`. Without that agreement, a
- * leader that is just transferring could be a follower by the time the subcommand takes effect. Returns `null` if there was no
- * leader within `leaderTimeoutMs`.
+ * Returns the name of the current leader, once it has agreed not to transfer its leadership for `keepLeadingMs`.
+ * Without that agreement, a leader in mid-transfer could be a follower by the time the subcommand takes effect. Returns
+ * `null` if there was no leader within `leaderTimeoutMs`.
  */
 async function stableLeader(supervisor: Supervisor): Promise<string | null> {
   const untilMs = performance.now() + leaderTimeoutMs;
   for (;;) {
     const { leader, processes } = await supervisor.status();
-    // Do not ask replicas of an older version: the unknown message would end their process.
+    // Do not send `lead-on` to a replica of an older version, which would exit on the unknown message.
     if (processes.some(({ name, knownRules }) => name === leader && knownRules === undefined)) return leader;
     if (leader !== null) {
       const response = await supervisor.process(leader)?.ask("lead-on", { forMs: keepLeadingMs });
@@ -33,7 +36,10 @@ async function stableLeader(supervisor: Supervisor): Promise<string | null> {
 
 const needsLeader = (name: string): boolean => name === "leader" || name === "followers";
 
-/** A process of this host, or a row of the status of any host. */
+/**
+ * The fields needed to select a process by name. Both this host's processes and the status rows of other hosts have
+ * them.
+ */
 type Selectable = Pick<SupervisedProcess, "name" | "role" | "life">;
 
 /** Explains why `leader` and `followers` currently match no process, and what to do. */
@@ -46,9 +52,9 @@ function noLeaderMessage(processes: readonly Selectable[]): string {
 }
 
 /**
- * For each name, the processes that it stands for, or a message that says why there are none. Besides the names of
- * processes these are `leader` (during an election: the next one), `followers` (the other order replicas),
- * `frontends`, `catalogs` and `all`. All names are resolved with the same leader.
+ * Resolves each name to its processes, or to a message that says why there are none. A name is a process's name,
+ * `leader` (during an election, the next leader), `followers` (the other order replicas), `frontends`, `catalogs` or
+ * `all`. The leader is determined once for all names.
  */
 export async function selectProcesses(
   supervisor: Supervisor,

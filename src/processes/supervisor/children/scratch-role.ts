@@ -1,14 +1,17 @@
-/** A process's second role, which serves the scratch market of a warm-up. Its events and metrics are discarded. */
+/**
+ * A second role that a process runs temporarily, to serve the scratch market used for warming up. Its events and
+ * metrics are discarded.
+ */
 import { OperatingFailure } from "../../../lib/failure.ts";
 import type { ProcessHost, RunningProcess } from "../../../protocol/process.ts";
 
 export interface ScratchRole {
   readonly started: Promise<unknown>;
-  /** Stops the role, also while it starts. Rejects if the role has failed. */
+  /** Stops the role, even if it is still starting. Rejects if the role has failed. */
   stop(): Promise<void>;
 }
 
-/** A fatal error stops only this role, and not the process. */
+/** Starts a role for the warm-up's scratch market. A fatal error in it stops only this role, and not the process. */
 export function startScratchRole(start: (host: ProcessHost) => Promise<RunningProcess>): ScratchRole {
   const stopping = new AbortController();
   const outcome = Promise.withResolvers<void>();
@@ -26,7 +29,7 @@ export function startScratchRole(start: (host: ProcessHost) => Promise<RunningPr
   stopping.signal.addEventListener("abort", () => {
     started.then((role) => role.stop()).then(outcome.resolve, outcome.reject);
   });
-  // A failure is reported later, by `stop`.
+  // Avoid an unhandled rejection: `stop` reports the failure later.
   outcome.promise.catch(() => {});
   return {
     started,

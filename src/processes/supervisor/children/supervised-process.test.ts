@@ -1,4 +1,4 @@
-/** One supervised process with a real child process: a small Node script that speaks the supervisor's protocol. */
+/** Tests `SupervisedProcess` with a real child process: a small Node script that speaks the supervisor's protocol. */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -28,7 +28,7 @@ process.on("message", ({ kind }) => { if (kind === "watch") process.exit(1); });
 process.send({ kind: "ready" });
 `;
 
-/** The first run exits right after it has sent `ready`; the second one sends nothing. */
+/** A script that kills itself right after sending `ready` on its first run, and never sends `ready` on later runs. */
 const hasty = `
 const { existsSync, writeFileSync } = require("node:fs");
 const lived = process.argv[1] + ".lived";
@@ -90,7 +90,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-test("a process that was killed and restarted has exited when `stop` resolves", async (t) => {
+test("`stop` waits for the current child process to exit, even if the process was killed and restarted before", async (t) => {
   const { process: supervised, ready } = start(t);
   await ready();
   const first = supervised.pid;
@@ -115,7 +115,7 @@ test("a process that was killed with --stay-down can be started immediately", as
   assert.equal(supervised.restart(), false);
 });
 
-test("a process that is killed, started and stopped immediately stays down", async (t) => {
+test("a process stays down if it is killed, told to start, and stopped again before it has exited", async (t) => {
   const { process: supervised, ready } = start(t);
   await ready();
   supervised.kill(true);
@@ -136,8 +136,8 @@ test("a replica that exits by itself, as after a failed fsync, is restarted each
   }
 });
 
-test("a late `ready` message from before a restart is ignored", async (t) => {
-  // While this process is busy, several children exit. Their last messages are read after that.
+test("a `ready` message that arrives after its sender has exited does not mark the restarted process as ready", async (t) => {
+  // Block the event loop at each event, so that some children exit before their last messages are read.
   const busy = (): void => {
     const untilMs = performance.now() + 10;
     while (performance.now() < untilMs);
@@ -148,7 +148,7 @@ test("a late `ready` message from before a restart is ignored", async (t) => {
   assert.deepEqual(new Set(processes.map(({ life }) => life)), new Set(["starting"]));
 });
 
-test("the event of a resume precedes all events of the resumed process", async (t) => {
+test("the `process-resumed` event is emitted before the paused process continues to run", async (t) => {
   const wasStopped: boolean[] = [];
   const { process: supervised, ready } = start(t, program, (kind) => {
     if (kind === "process-resumed") wasStopped.push(isStoppedBySignal(present(supervised.pid, "its id")));
@@ -162,14 +162,14 @@ test("the event of a resume precedes all events of the resumed process", async (
   while (isStoppedBySignal(pid)) await sleep(1);
 });
 
-test("unknown messages of a newer process are ignored", async (t) => {
+test("the supervisor ignores messages of an unknown kind from a newer child process", async (t) => {
   const later = `process.send({ kind: "of a later version" });${program}`;
   const { process: supervised, ready } = start(t, later);
   await ready();
   assert.equal(supervised.life, "ready");
 });
 
-test("a process that keeps crashing without an error is reported with its signal, until it is told to stay down", async (t) => {
+test("a process that a signal has killed three times in a row is reported as crashing with that signal, until it is stopped", async (t) => {
   const { process: supervised, ready } = start(t);
   for (let crashes = 0; crashes < 3; crashes++) {
     await ready();

@@ -1,6 +1,6 @@
 /**
- * One process of the market, across restarts: starts it, exchanges messages with it, detects when it exits, and
- * restarts it. lifecycle.ts decides when.
+ * Supervises one process of the market across restarts: starts it, exchanges messages with it, detects when it exits,
+ * and restarts it. lifecycle.ts decides whether and when to restart.
  */
 
 import { spawn } from "node:child_process";
@@ -41,28 +41,31 @@ export interface ProcessPlan {
   /** The program and all its arguments. */
   readonly command: readonly string[];
   readonly log: ProcessLog;
-  /** In a standalone market: starts the role in this process, instead of `command`. */
+  /** Set in a standalone market: starts the role inside the supervisor's process, instead of running `command`. */
   readonly inline?: () => Child;
 }
 
-/** Whether a process was stopped by a signal. In proc(5), the state follows the name in parentheses. */
+/**
+ * Whether a process is paused by a signal such as SIGSTOP. In /proc/PID/stat, the state follows the parenthesised name:
+ * see proc(5).
+ */
 export function isStoppedBySignal(pid: number): boolean {
-  // Without /proc only pauses by `pause` are known.
+  // On systems without /proc this returns false, so the supervisor knows only the pauses that it caused itself.
   const stat = readTextFile(`/proc/${pid}/stat`) ?? "";
   return stat.startsWith("T", stat.lastIndexOf(")") + 2);
 }
 
 export interface SupervisedEvents {
   onEvent(event: ObservedEvent): void;
-  /** The lifecycle state or the process id has changed. */
+  /** Called when the process's lifecycle state or pid has changed. */
   changed(): void;
-  /** An order replica has applied the commands up to this position. */
+  /** Called when an order replica reports that it has applied the commands up to this position. */
   reached(position: number): void;
   cluster(): Promise<ClusterStatus>;
   metrics(): Promise<readonly ProcessMetrics[]>;
 }
 
-/** Messages with the settings of a process, in the order in which it receives them when it starts. */
+/** The kinds of messages that configure a process, in the order in which the supervisor sends them at each start. */
 const settingKinds = [
   "links",
   "highest-position",
@@ -75,7 +78,7 @@ const settingKinds = [
 ] as const;
 type Setting = Extract<ToProcess, { readonly kind: (typeof settingKinds)[number] }>;
 
-/** Each request to a process with the kind of its response. */
+/** Maps each kind of request that the supervisor sends to a process to the kind of its response. */
 interface Responses {
   readonly "ask-status": "status";
   readonly "ask-metrics": "metrics";
@@ -90,7 +93,7 @@ type RequestOf<Kind extends keyof Responses> = Omit<
   "ticket" | "kind"
 >;
 
-/** Messages that remain valid after the process that sent them has ended. */
+/** The kinds of messages that the supervisor still handles if they arrive after their sender has exited. */
 const validAfterExit: ReadonlySet<FromProcess["kind"]> = new Set([
   "event",
   "requests",
@@ -102,8 +105,9 @@ const validAfterExit: ReadonlySet<FromProcess["kind"]> = new Set([
 
 const responseTimeoutMs = 300;
 /**
- * When a process receives SIGTERM, the signal may have been sent to all processes. The supervisor waits this long for
- * its own signal, on which it stops all of them in the right order. Without one it stops only this process.
+ * When a child process reports SIGTERM, the signal may have been sent to the supervisor too. The supervisor waits this
+ * long for its own SIGTERM, which makes it stop all processes in the right order. If none arrives, it stops only that
+ * child.
  */
 const supervisorSignalWaitMs = 500;
 const stopTimeoutMs = 5_000;
@@ -113,22 +117,25 @@ export class SupervisedProcess {
   readonly plan: ProcessPlan;
   readonly name: string;
   readonly role: ProcessPlan["role"];
-  /** Passes connections of the public port to the process, if it is one of several front-ends. */
+  /**
+   * Passes client connections from the public port to this process. Used only if the process is one of several
+   * front-ends.
+   */
   readonly connections = new ConnectionTarget(() => this.#lifecycle.state === "ready");
   /** Why the changed certificate files cannot be used. See `ClusterStatus`. */
   certificateProblem: string | undefined;
   readonly #events: SupervisedEvents;
   readonly #requests = new PendingRequests<FromProcess>();
-  /** The last message of each kind. They are sent again after every start. */
+  /** The latest configuration message of each kind. All of them are sent again whenever the process starts. */
   readonly #settings = new Map<Setting["kind"], Setting>();
   #child: Child | undefined;
   #lifecycle = neverStarted;
-  /** SIGKILL was sent by `kill --stay-down`, and the process has not exited yet. */
+  /** True while `kill --stay-down` has sent SIGKILL, but the process has not exited yet. */
   #killed = false;
   #isLogLost = false;
-  /** The last crash that was reported, and by which run. */
+  /** The last crash that the process reported, with the child process (incarnation) that reported it. */
   #crash: (Crash & { readonly child: Child }) | undefined;
-  /** The last run that has ended. */
+  /** The child process that exited most recently. */
   #previousChild: Child | undefined;
   #failedEntry: number | undefined;
   #startedAtMs = 0;
@@ -144,8 +151,8 @@ export class SupervisedProcess {
   }
 
   /**
-   * The lifecycle state, named like the field of `ClusterStatus`. It is also `paused` if /proc shows that an external signal
-   * has stopped the process.
+   * The process's lifecycle state, as in the `life` field of `ClusterStatus`. It is also `paused` if /proc shows that a
+   * signal from outside has stopped the process.
    */
   get life(): LifecycleState {
     const { state } = this.#lifecycle;
@@ -165,12 +172,12 @@ export class SupervisedProcess {
     return this.#lifecycle.state === "failed" ? this.#failureReason() : undefined;
   }
 
-  /** The log entry that a failed order replica cannot apply. */
+  /** If this is a failed order replica: the index of the log entry that it cannot apply. */
   get failedEntry(): number | undefined {
     return this.#lifecycle.state === "failed" ? this.#failedEntry : undefined;
   }
 
-  /** The reason for the last crash, while the process keeps crashing. */
+  /** The reason for the last crash if the process is in a crash loop, and otherwise `undefined`. */
   get crashing(): string | undefined {
     const last = this.#previousChild;
     if (last === undefined || !isCrashLooping(this.#lifecycle, performance.now())) return undefined;
@@ -179,7 +186,7 @@ export class SupervisedProcess {
     return last.signalCode === null ? `exit code ${last.exitCode}` : `signal ${last.signalCode}`;
   }
 
-  /** Whether this process is an order replica that has found that the log lacks committed entries. */
+  /** Whether this process is an order replica that has reported that committed entries are missing from the log. */
   get isLogLost(): boolean {
     return this.#isLogLost;
   }
@@ -190,12 +197,12 @@ export class SupervisedProcess {
     return setting?.kind === "drain" && setting.on;
   }
 
-  /** The last status that the running process reported; a paused process keeps it. */
+  /** The last status that the process reported since it started. It remains available while the process is paused. */
   get lastStatus(): ProcessStatus | undefined {
     return this.#lastStatus;
   }
 
-  /** Start the program, which then waits for its configuration. */
+  /** Starts the child process, and sends it the stored configuration messages. */
   spawn(): void {
     assert(this.#child === undefined, `${this.plan.name} is already running`);
     clearTimeout(this.#restartTimer);
@@ -208,7 +215,8 @@ export class SupervisedProcess {
     this.#lastStatus = undefined;
     this.#startedAtMs = performance.now();
     this.plan.log.clearTail();
-    // `detached` gives the process its own session, so that Ctrl-C reaches only the supervisor, which stops all in order.
+    // `detached` gives the child its own session, so that Ctrl-C reaches only the supervisor, which then stops the
+    // processes in the right order.
     const child: Child =
       this.plan.inline?.() ??
       spawn(program, args, { stdio: ["ignore", "pipe", "pipe", "ipc"], detached: true });
@@ -229,13 +237,13 @@ export class SupervisedProcess {
     for (const setting of settingKinds.flatMap((kind) => this.#settings.get(kind) ?? [])) this.#send(setting);
   }
 
-  /** Replace a setting of the process, now and for its later starts. */
+  /** Sends a configuration message to the process now, and stores it to be sent again after each restart. */
   set(setting: Setting): void {
     this.#settings.set(setting.kind, setting);
     this.#send(setting);
   }
 
-  /** An order replica was added or removed. */
+  /** Tells the process the new list of order replicas, and stores the list in its configuration for later restarts. */
   replicasChanged(orders: readonly ServiceAddress[]): void {
     const start = this.#settings.get("start");
     if (start?.kind !== "start" || !("orders" in start.config)) return;
@@ -256,13 +264,19 @@ export class SupervisedProcess {
     return response as ResponseTo<Kind> | undefined;
   }
 
-  /** Stops the process's scratch role, and returns its error if it has failed. A paused process stops it when it resumes. */
+  /**
+   * Stops the role that the process runs for the warm-up, and returns that role's error if it has failed. A paused
+   * process stops the role when it is resumed.
+   */
   async stopScratch(withinMs: number): Promise<string | undefined> {
     if (this.#lifecycle.state !== "ready") this.#send({ kind: "scratch", ticket: 0 });
     return (await this.ask("scratch", {}, withinMs))?.error;
   }
 
-  /** The supervisor's metrics of the process and, if it responds in time, the process's own. */
+  /**
+   * Returns the metrics that the supervisor keeps about this process, plus the process's own metrics if it responds in
+   * time.
+   */
   async askMetrics(): Promise<ProcessMetrics> {
     const own = await this.ask("ask-metrics", {});
     const observed: readonly Sample[] = [
@@ -293,8 +307,8 @@ export class SupervisedProcess {
   }
 
   /**
-   * Start a process that is down, has failed or waits for its next restart, and forget its earlier exits. If it was
-   * just killed, it is started as soon as it has exited. False if it is running.
+   * Starts a process that is down, has failed or is waiting for its next restart, and resets its restart backoff. If it
+   * was just killed, it is started as soon as it has exited. Returns false if it is already running.
    */
   restart(): boolean {
     if (this.#child !== undefined && !this.#killed) return false;
@@ -315,7 +329,7 @@ export class SupervisedProcess {
 
   resume(): boolean {
     if (this.life !== "paused") return false;
-    // Emitted first, so that it precedes all events of the resumed process on the timeline.
+    // Emit the event before sending SIGCONT, so that it precedes all events of the resumed process on the timeline.
     this.emit({ kind: "process-resumed" });
     this.#child?.kill("SIGCONT");
     this.#setState("ready");
@@ -334,7 +348,8 @@ export class SupervisedProcess {
     this.disableRestart();
     const child = this.#child;
     if (child === undefined) return;
-    // A paused process could not receive the message. A running one ignores SIGCONT.
+    // Resume the process first, because a paused one could not receive the stop message. A running process ignores
+    // SIGCONT.
     child.kill("SIGCONT");
     this.#send({ kind: "stop" });
     const timer = setTimeout(() => child.kill("SIGKILL"), withinMs);
@@ -342,7 +357,10 @@ export class SupervisedProcess {
     clearTimeout(timer);
   }
 
-  /** The process received SIGTERM or SIGHUP. Unless all are being stopped by then, stop it cleanly; it is restarted. */
+  /**
+   * Handles a child's report of SIGTERM or SIGHUP. Unless the whole market begins to stop meanwhile, the child is
+   * stopped cleanly and then restarted.
+   */
   #stopAfterSignal(child: Child): void {
     setTimeout(() => {
       if (child === this.#child && this.#lifecycle.desired === "running") this.#send({ kind: "stop" });
@@ -354,12 +372,13 @@ export class SupervisedProcess {
   }
 
   #send(message: ToProcess): void {
-    // The callback ignores the error of a closing channel: "exit" reports the end of the process.
+    // Ignore errors from sending on a closing channel: the "exit" event reports that the process has ended.
     if (this.#child?.connected) this.#child.send(message, undefined, {}, () => undefined);
   }
 
   #receive(child: Child, message: FromProcess): void {
-    // Messages of a process that has exited may arrive after its successor was started, and do not describe the successor.
+    // A message from an exited child may arrive after the restart. Most such messages say nothing about the new child,
+    // and are dropped.
     if (child !== this.#child && !validAfterExit.has(message.kind)) return;
     switch (message.kind) {
       case "ready": {
@@ -422,7 +441,8 @@ export class SupervisedProcess {
         this.#lifecycle = { ...this.#lifecycle, failure: message.message };
         return;
       default:
-        // Ignore messages of a newer version, which may have been installed while the supervisor runs.
+        // Ignore unknown messages. A restarted child may run a newer version, installed while the supervisor was
+        // running.
         message satisfies never;
     }
   }
@@ -435,7 +455,7 @@ export class SupervisedProcess {
     this.#previousChild = child;
     this.#requests.abandonAll();
     const start = this.#settings.get("start");
-    // A replica that is restarted may be needed for an election at once.
+    // Clear `isCommonStart` for the restart: the replica then starts alone, and may be needed for an election at once.
     if (start?.kind === "start" && "isCommonStart" in start.config)
       this.#settings.set("start", { ...start, config: { ...start.config, isCommonStart: false } });
     const { lifecycle, restartInMs } = exited(this.#lifecycle, performance.now());

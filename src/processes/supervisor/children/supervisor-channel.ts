@@ -1,30 +1,36 @@
-/** How a role reaches its supervisor: by IPC, or in a standalone market by calls (inline-child.ts). */
+/** The channel between a role and its supervisor: IPC, or function calls in a standalone market (inline-child.ts). */
 import type { FromProcess, ToProcess } from "../../../protocol/process.ts";
 
 export interface ChannelEvents {
   /** Receives a message from the supervisor. For a `connection` message, `handle` is the socket. */
   message(message: ToProcess, handle: unknown): void;
-  /** The role's own process has received SIGTERM or SIGHUP. */
+  /** Called when the role's own process receives SIGTERM or SIGHUP. */
   signalled(): void;
 }
 
 export interface SupervisorChannel {
-  /** False if another role in the same process reports its memory and processor time. */
+  /**
+   * Whether this role reports the process's memory and CPU metrics. False if another role in the same process does
+   * that.
+   */
   readonly reportsProcess: boolean;
   listen(events: ChannelEvents): void;
   send(message: FromProcess, sent?: () => void): void;
   /** Writes an error message synchronously. */
   print(text: string): void;
-  /** Ends the role. With any code but 0 it ends the process, and does not return. */
+  /** Ends the role. With a non-zero code it exits the whole process, and does not return. */
   exit(code: number): void;
 }
 
-/** The process exits when the channel closes, because without its supervisor nothing would restart or stop it. */
+/**
+ * The channel over Node's IPC. The process exits when the channel closes, because without its supervisor nothing would
+ * restart or stop it.
+ */
 export const ipcChannel: SupervisorChannel = {
   reportsProcess: true,
   listen(events) {
-    // The supervisor handles Ctrl-C, and signals that a service manager sends to all processes: it stops them in the
-    // right order.
+    // Do not exit on signals. The supervisor also receives Ctrl-C and a service manager's signals, and stops the
+    // processes in the right order.
     process.on("SIGINT", () => undefined);
     for (const signal of ["SIGTERM", "SIGHUP"] as const) process.on(signal, () => events.signalled());
     process.on("disconnect", () => process.exit(1));
@@ -33,7 +39,7 @@ export const ipcChannel: SupervisorChannel = {
     if (!process.connected) process.exit(1);
   },
   send(message, sent) {
-    // If the channel is closing, "disconnect" ends the process.
+    // A message for a closing channel can be dropped, because the "disconnect" handler then exits the process.
     if (process.connected) process.send?.(message, undefined, undefined, () => sent?.());
   },
   // Writes to a pipe are synchronous.

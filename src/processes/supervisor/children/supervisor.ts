@@ -1,6 +1,6 @@
 /**
- * Owns all processes of a running market: starts them in parallel, restarts those that exit, stops them in order, and
- * reports the status of the whole.
+ * Owns all processes of a running market: starts them in parallel, restarts those that exit, stops them in the right
+ * order, and reports the cluster's status.
  */
 
 import { present } from "../../../lib/assert.ts";
@@ -23,14 +23,14 @@ import { type ProcessPlan, SupervisedProcess } from "./supervised-process.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /**
- * A process that has not stopped within this time is killed, which loses no data. The sum stays below the ten seconds
+ * How long each role may take to stop before it is killed, which loses no data. The sum stays below the ten seconds
  * after which `docker stop` kills everything.
  */
 const stopTimeoutMs = { frontend: 4_500, catalog: 1_000, order: 2_500 } as const;
 
 /**
- * A killed process that waits for a hung disk exits only when the disk responds. The supervisor does not wait longer
- * than this.
+ * How long the supervisor waits for a killed process to exit. A process that is blocked on a hung disk exits only when
+ * the disk responds.
  */
 const killTimeoutMs = 1_000;
 
@@ -48,7 +48,7 @@ export interface RemoteHosts {
   metrics(): Promise<readonly ProcessMetrics[]>;
 }
 
-/** Measurements of this host as a whole. */
+/** Measures the disk usage and other metrics that belong to the host, and not to one process. */
 export interface HostGauges {
   disk(): Promise<DiskUsage | undefined>;
   samples(): Promise<readonly Sample[]>;
@@ -75,7 +75,10 @@ export class Supervisor {
   remoteHosts: RemoteHosts | undefined;
   gauges: HostGauges | undefined;
 
-  /** Starts every process. `run` is the token in every plan's command (see watchdog.ts). */
+  /**
+   * Starts every process. `run` is the random id of this start, which appears in every plan's command line (see
+   * watchdog.ts).
+   */
   constructor(
     market: NamedMarket,
     run: string,
@@ -107,7 +110,10 @@ export class Supervisor {
     return process;
   }
 
-  /** A replica of any host has applied the commands up to this position. */
+  /**
+   * Records that a replica on any host has applied the commands up to `position`. If that is a new maximum, this host's
+   * replicas are told.
+   */
   reached(position: number): void {
     if (this.highestPosition.raise(position))
       for (const process of this.#processes) this.#sendHighestPosition(process);
@@ -124,13 +130,16 @@ export class Supervisor {
     return published;
   }
 
-  /** Add an event of the supervisor about a process, which may have been removed. */
+  /**
+   * Publishes a supervisor event about the named process, and writes it to that process's log if the process still
+   * exists.
+   */
   emit(process: string, event: ObservedEvent["event"]): void {
     const published = this.#publish({ monotonicMs: monotonicMs(), process, event });
     this.process(process)?.plan.log.logEvent(published);
   }
 
-  /** Start another process. It is listed after the others with the same role. */
+  /** Starts an additional process. It is listed after the existing processes with the same role. */
   add(plan: ProcessPlan, config: ProcessConfig): void {
     const process = this.#create(plan);
     const last = this.#processes.findLastIndex(({ plan: { role } }) => role === plan.role);
@@ -187,7 +196,7 @@ export class Supervisor {
     return this.#processes.filter(({ role }) => role === "frontend");
   }
 
-  /** One target for each front-end. */
+  /** The handles for passing client connections to the front-ends, one per front-end. */
   get connectionTargets(): readonly ConnectionTarget[] {
     return this.#frontends.map(({ connections }) => connections);
   }
@@ -216,7 +225,10 @@ export class Supervisor {
     return this.#drainingSinceMs !== undefined;
   }
 
-  /** Tells the front-ends. The replicas give up leadership after the next syncs with the other hosts (hosts/leader-eligibility.ts). */
+  /**
+   * Starts or stops draining this host, and tells the front-ends. The replicas give up leadership later, after the next
+   * syncs with the other hosts (hosts/leader-eligibility.ts).
+   */
   setDraining(on: boolean): void {
     if (on === this.isDraining) return;
     this.#drainingSinceMs = on ? performance.now() : undefined;
@@ -235,14 +247,14 @@ export class Supervisor {
     process.set({ kind: "watch", on: level !== "off", requests: level === "requests" });
   }
 
-  /** The links that were cut or slowed on purpose. */
+  /** The network links that are cut or slowed for fault injection. */
   get links(): LinkRules {
     return this.#links;
   }
 
   /**
-   * Replace the rules for links. Resolves when every affected process has applied its rules or did not respond in
-   * time. A paused process applies them when it is resumed, before any later message.
+   * Replaces the rules that cut or slow network links. Resolves when every affected process has applied its rules or
+   * has timed out. A paused process applies them when it is resumed, before any later message.
    */
   async setLinks(rules: LinkRules): Promise<void> {
     const before = this.#links;
@@ -300,7 +312,10 @@ export class Supervisor {
     );
   }
 
-  /** Front-ends stop first, so that catalogs and replicas can still answer the requests that they accepted. */
+  /**
+   * Stops all processes. Front-ends stop first, so that catalogs and replicas can still serve the front-ends' remaining
+   * requests.
+   */
   async stop(): Promise<void> {
     for (const process of this.#processes) process.disableRestart();
     for (const role of ["frontend", "catalog", "order"] as const) {

@@ -30,7 +30,7 @@ export class Watchdog {
   #pids: readonly number[] = [];
   #closed = false;
 
-  /** `run` is the token in the arguments of every process of this run. */
+  /** `run` is the random id that appears on the command line of every process that this supervisor starts. */
   constructor(run: string) {
     this.#run = run;
     this.#start();
@@ -48,7 +48,7 @@ export class Watchdog {
     const shell = this.#shell;
     if (shell === undefined) return;
     const { promise, resolve } = Promise.withResolvers<void>();
-    // The shell may be paused by SIGSTOP.
+    // Kill the watchdog's shell if it does not exit in time: it may have been paused by SIGSTOP.
     const timer = setTimeout(() => shell.kill("SIGKILL"), closeTimeoutMs);
     shell.once("close", () => resolve());
     shell.ref();
@@ -68,7 +68,7 @@ export class Watchdog {
       detached: true,
     });
     this.#shell = shell;
-    // If the shell dies, a new one is started and gets the current ids.
+    // Errors can be ignored: if the shell dies, the "close" handler starts a new one and sends it the current pids.
     shell.stdin.on("error", () => undefined);
     shell.on("error", () => undefined);
     shell.once("close", () => {

@@ -61,7 +61,10 @@ async function sendAndReceive(
   await promise;
 }
 
-/** Sends one request and returns its reply, or `undefined` if the connection ends first or `limit` is aborted. */
+/**
+ * Sends one request and returns its reply, or `undefined` if the connection ends or the signal `limit` is aborted
+ * first.
+ */
 export async function askOverSocket(
   socket: Socket,
   request: ControlRequest,
@@ -117,11 +120,17 @@ export async function askStatus(data: string): Promise<ClusterStatus> {
 interface WatchOptions {
   readonly stop?: AbortSignal;
   readonly level?: WatchLevel;
-  /** Called when the supervisor begins to send events. An older one grants only the level `events`. */
+  /**
+   * Called when the supervisor begins to send events, with the level of detail that it grants. An older supervisor
+   * always grants `events`.
+   */
   readonly onStarted?: (granted: WatchLevel) => void;
 }
 
-/** Receives events until the supervisor stops, or until `stop`. `from` is the supervisor's data directory, or a connection to it. */
+/**
+ * Passes a supervisor's events to `receive` until the supervisor exits or `stop` is aborted. `from` is the supervisor's
+ * data directory, or an open connection to it.
+ */
 export async function watchSupervisor(
   from: string | Socket,
   receive: (reply: Extract<ControlReply, { kind: "event" | "dropped" }>) => void,

@@ -1,6 +1,6 @@
 /**
- * The supervisor's side of the control socket. File permissions restrict it to the owner of the data directory. Other hosts
- * connect over the network, with the market's key.
+ * The supervisor's side of the control socket. File permissions restrict the socket to the owner of the data directory.
+ * Supervisors on other hosts connect over the network instead, authenticated by the market's shared encryption key.
  */
 
 import { chmodSync, rmSync } from "node:fs";
@@ -22,7 +22,9 @@ import {
 
 export interface ControlEvents {
   request(request: ControlRequest<Exclude<ControlKind, "watch">>): Promise<ControlReply>;
-  /** Called with the highest level of all watchers, whenever one connects or disconnects. */
+  /**
+   * Called whenever a watcher connects or disconnects, with the highest level of detail that any watcher has requested.
+   */
   watched(level: WatchLevel): void;
 }
 
@@ -32,20 +34,23 @@ export class ControlServer {
   readonly #server: Server;
   readonly #events: ControlEvents;
   readonly #sockets = new Set<Socket>();
-  /** `missed` is the number of events that were skipped since the watcher's last one. */
+  /**
+   * The connections that watch events. `missed` counts the events that were skipped for a slow watcher since the last
+   * one sent to it.
+   */
   readonly #watchers = new Map<Socket, { readonly level: WatchLevel; missed: number }>();
 
   private constructor(path: string, server: Server, events: ControlEvents) {
     this.path = path;
     this.#server = server;
     this.#events = events;
-    // Further connections are closed at once.
+    // Node closes connections beyond this limit at once.
     server.maxConnections = controlLimits.clients;
   }
 
   /**
-   * The data directory must be locked, so that an existing socket at `path` can only be left over from a killed
-   * supervisor.
+   * Listens on a Unix socket at `path`, deleting any existing one. The caller must hold the data directory's lock, so
+   * that an existing socket can only be left over from a killed supervisor.
    */
   static async open(path: string, events: ControlEvents): Promise<ControlServer> {
     rmSync(path, { force: true });
@@ -57,7 +62,7 @@ export class ControlServer {
     return control;
   }
 
-  /** Opens a server for the supervisors of other hosts, which have the address's key. */
+  /** Opens an encrypted server for the supervisors of other hosts. They must know the shared `key`. */
   static async openToHosts(
     { host, port, key }: Required<Address>,
     events: ControlEvents,
@@ -82,7 +87,7 @@ export class ControlServer {
     }
   }
 
-  /** Sends pending replies before it closes. */
+  /** Closes the server, after flushing the replies that are still being sent. */
   async close(): Promise<void> {
     const closed = closeServer(this.#server);
     for (const socket of this.#sockets) socket.destroySoon();

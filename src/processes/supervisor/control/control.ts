@@ -22,11 +22,17 @@ const isNumberUpTo =
 const isLinkRules = (value: unknown): value is LinkRules =>
   typeof value === "object" && value !== null && "cuts" in value && "slows" in value;
 
-/** All requests with the checks of their fields. `name`, `a` and `b` may stand for several processes, as `followers` does. */
+/**
+ * For each kind of control request, the validators of its fields. `name`, `a` and `b` name a process, or a group such
+ * as `followers`.
+ */
 const requestFields = {
   status: {},
   digests: {},
-  /** Older programs do not send `requests`, and ignore it. */
+  /**
+   * `requests` asks for events about individual HTTP requests too. Older clients do not send the field, and older
+   * supervisors ignore it.
+   */
   watch: { requests: isOptionalBoolean },
   kill: { name: isString, stayDown: isBoolean },
   start: { name: isString },
@@ -42,12 +48,12 @@ const requestFields = {
   "member-add": {},
   "member-remove": { name: isString },
   repair: { name: isString },
-  /** The reply comes at once. `status` shows the progress. */
+  /** The supervisor replies at once, without waiting for the host to drain. `status` shows the progress. */
   drain: { on: isBoolean },
   metrics: {},
-  /** Replaces the rules for links. Only supervisors send this to each other. */
+  /** Replaces the rules that cut or slow network links. Only supervisors send this request, to each other. */
   links: { rules: isLinkRules },
-  /** The reply comes when all processes have stopped. */
+  /** The supervisor replies when all processes have stopped. */
   down: {},
 } as const;
 
@@ -96,14 +102,14 @@ export function combineReplies(replies: readonly ControlReply[]): ControlReply {
  */
 export const orderReplicasMax = 7;
 
-/** A digest takes long, because the replica reads all rows of its database. */
+/** The timeout for computing a state digest. It is long, because the replica reads all rows of its database. */
 export const digestTimeoutMs = 10 * 60_000;
 
 export const controlLimits = {
   requestBytes: 64 * 1024,
   replyBytes: 16 * 1024 * 1024,
   clients: 64,
-  /** The send queue of one watcher. Beyond this size, events are skipped and counted. */
+  /** The maximum size of one watcher's send queue. While the queue is larger, events are skipped and counted. */
   watcherBytes: 1024 * 1024,
 } as const;
 

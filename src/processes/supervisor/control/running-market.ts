@@ -11,19 +11,23 @@ import { askStatus, NotRunning } from "./control-client.ts";
 
 /** Returns the URL of the running market. Throws `NotRunning` if no market is running. */
 export async function runningMarketUrl(data: string): Promise<string> {
-  // A killed supervisor may have left the file, or it may be a copy from another market. Do not send orders there.
+  // Check that the supervisor answers. Its file may be left over from a killed supervisor, or copied from another
+  // market, and orders must not go to that URL.
   await askStatus(data);
   const running = readSupervisorFile(resolve(data));
   if (running === undefined) throw new NotRunning(`No market is running in ${resolve(data)}.`);
   return running.url;
 }
 
-/** Returns a token that has every permission. Without `BAZAAR_TOKEN`, it may be valid only until the market stops. */
+/**
+ * Returns a token that has every permission. Unless it comes from `BAZAAR_TOKEN`, it may be valid only until the market
+ * stops.
+ */
 export function operatorToken(data: string): string | undefined {
   return (
     process.env.BAZAAR_TOKEN ||
     readSupervisorFile(resolve(data))?.localToken ||
-    // An older supervisor records no token.
+    // An older supervisor does not record `localToken`, so fall back to the market's token file.
     readTextFile(join(data, "token"))?.trim()
   );
 }
@@ -36,8 +40,9 @@ const olderSupervisorAdvice =
   "The supervisor runs an older version, which gives subcommands no token. Set BAZAAR_TOKEN to the market's token, or run `bazaar down` and start it again.";
 
 /**
- * A function that sends requests as the operator of the market that runs now. `RESOURCE` in a path stands for the items.
- * It prints a notice if a reply is slow to begin, and `fetch` times out after five minutes without data.
+ * Returns a function that sends requests to the running market with the operator's token. It replaces `RESOURCE` in a
+ * path with the market's path segment for items, such as `stocks`. It prints a notice if a reply is slow to begin, and
+ * `fetch` times out after five minutes without data.
  */
 export async function createOperatorClient(data: string): Promise<MarketRequest> {
   const url = await runningMarketUrl(data);
@@ -82,7 +87,8 @@ export async function callAsOperator<Data>(
   const headers = { "idempotency-key": randomUUID(), ...(body && { "content-type": "application/json" }) };
   const init = { method, headers, ...(body && { body: JSON.stringify(body) }) };
   let response = await requestAsOperator(data, path, init);
-  // Retry here: the user cannot reuse this idempotency key, and running the subcommand again could create a second secret.
+  // Retry a 504 here, with the same idempotency key. If the user ran the subcommand again, it would use a new key, and
+  // could create a second secret.
   for (let repeats = 0; response.status === 504 && repeats < 2; repeats++) {
     await response.body?.cancel();
     response = await requestAsOperator(data, path, init);
@@ -97,7 +103,10 @@ export async function callAsOperator<Data>(
   return ((await response.json()) as { readonly data: Data }).data;
 }
 
-/** Removes the advice to retry with the same idempotency key, because each run of a subcommand uses a new key. */
+/**
+ * Removes the advice about the Idempotency-Key header from an error message, because each run of a subcommand generates
+ * its own key.
+ */
 export const withoutIdempotencyKeyAdvice = (message: string): string =>
   message.replace(/ To try again, use a new Idempotency-Key\b.*$/, "");
 

@@ -1,9 +1,10 @@
 /**
- * The token that requests must send if they change items, cancel orders or list them. It comes from the environment
- * variable BAZAAR_TOKEN. Its hash is stored, so that a start without the variable does not leave the market open.
+ * The market's access token, which callers must send to change items, or to cancel or list orders. It comes from the
+ * environment variable BAZAAR_TOKEN. Its hash is stored, so that a later start without the variable does not leave the
+ * market unprotected.
  *
- * Without the variable, a market that had it or that other machines can reach creates a token of its own, in a file from
- * which the subcommands read it.
+ * If the variable is not set, the market generates a token when it had one before or when other machines can reach it.
+ * That token is written to a file, from which the subcommands read it.
  */
 import { hash, randomBytes } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
@@ -19,7 +20,7 @@ export interface Tokens {
   readonly token?: string;
   /** The file that contains `token`, if the market generated it. */
   readonly tokenFile?: string;
-  /** The hash of the BAZAAR_TOKEN of an earlier start, which is accepted too. */
+  /** The hash of the BAZAAR_TOKEN used at an earlier start. That earlier token is still accepted. */
   readonly earlierTokenHash?: string;
 }
 
@@ -31,7 +32,7 @@ function tokenFromEnvironment(): string | undefined {
   return process.env.BAZAAR_TOKEN || undefined;
 }
 
-/** Returns the file's text, or `undefined` if the file does not exist. */
+/** Returns the file's trimmed text, `undefined` if the file does not exist, or "" if it cannot be read. */
 function readText(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8").trim();
@@ -42,8 +43,8 @@ function readText(path: string): string | undefined {
 }
 
 /**
- * Returns the hash of the last BAZAAR_TOKEN, or `undefined` if there was none. A damaged file still protects the
- * market, but matches no token.
+ * Returns the stored hash of the last BAZAAR_TOKEN, or `undefined` if there was none. For a damaged file it returns a
+ * hash that matches no token, so the market stays protected.
  */
 export function storedTokenHash(directory: string): string | undefined {
   const text = readText(join(directory, hashFile));
@@ -57,7 +58,10 @@ export function storeTokenHash(directory: string, tokenHash: string | undefined)
   else writeDurably(join(directory, hashFile), `${tokenHash}\n`);
 }
 
-/** Whether the market will have a token if it listens on this address. `forgets` is set by `--no-token`. */
+/**
+ * Whether the market will require a token if it listens on `host`. `forgets` means `--no-token`, which discards the
+ * stored token hash.
+ */
 export function hasToken(directory: string, host: string, forgets: boolean): boolean {
   return (
     tokenFromEnvironment() !== undefined ||
@@ -66,7 +70,10 @@ export function hasToken(directory: string, host: string, forgets: boolean): boo
   );
 }
 
-/** Determines the tokens for this start, and durably stores what later starts need. */
+/**
+ * Determines the market's access tokens for this start, and durably stores the token hash or the generated token for
+ * later starts.
+ */
 export function resolveTokens(directory: string, host: string, forgets: boolean): Tokens {
   const given = tokenFromEnvironment();
   if (given !== undefined || forgets) storeTokenHash(directory, given && hash("sha256", given));

@@ -10,7 +10,9 @@ import { CertificateFiles } from "./certificate-files.ts";
 
 const textOf = (path: string): string => readFileSync(path, "utf8");
 
-test("files that cannot be used are refused, with the flag and the reason", { skip }, async (t) => {
+test("an unusable certificate or key file is refused with a message that names its flag and the problem", {
+  skip,
+}, async (t) => {
   const [good, other] = [makeCertificate(t), makeCertificate(t)];
   const file = (name: string, content: string | Buffer): string => {
     const path = join(dirname(good.cert), name);
@@ -37,7 +39,7 @@ test("files that cannot be used are refused, with the flag and the reason", { sk
   await CertificateFiles.open({ cert: both, key: both });
 });
 
-test("a new certificate and key are used however the files are replaced, and a broken pair is reported once", {
+test("a renewed certificate is picked up after a symlink swap, an overwrite or a rename, and each broken state is reported once", {
   skip,
 }, async (t) => {
   const [first, linked, written, renamed] = [
@@ -79,7 +81,9 @@ test("a new certificate and key are used however the files are replaced, and a b
   );
 });
 
-test("a renewal that brings an expired certificate, or none, is reported", { skip }, async (t) => {
+test("the supervisor warns when the certificate in use is about to expire or has expired, and refuses an expired replacement", {
+  skip,
+}, async (t) => {
   const [paths, expired, good] = [
     makeCertificate(t),
     makeCertificate(t, "a", 1),

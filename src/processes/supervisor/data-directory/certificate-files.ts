@@ -1,7 +1,8 @@
 /**
- * The files of `--tls-cert` and `--tls-key`. The supervisor reads them and passes their content on, so all front-ends have the
- * same certificate, and one that restarts while the files are broken gets the last good one. The files are polled, because
- * notifications miss a symbolic link that is replaced further up the path, and changes on network file systems.
+ * Reads and watches the files of `--tls-cert` and `--tls-key`. The supervisor reads them and sends their content to the
+ * front-ends. So all front-ends have the same certificate, and a front-end that restarts while the files are broken
+ * gets the last good one. The files are polled, because file system notifications miss a replaced symbolic link further
+ * up the path, and changes on network file systems.
  */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
@@ -56,13 +57,16 @@ async function validatePair(
   }
 }
 
-/** Why clients refuse the certificate now, as the end of a sentence. */
+/** If the certificate has expired or is not valid yet, returns a phrase that says so, such as "expired at …". */
 function validityProblem({ validFromDate: from, validToDate: to }: X509Certificate): string | undefined {
   if (Date.now() < from.getTime()) return `is not valid before ${from.toISOString()}`;
   return Date.now() > to.getTime() ? `expired at ${to.toISOString()}` : undefined;
 }
 
-/** Detects an overdue renewal. A failed renewal often leaves the files unchanged, so only the expiry date reveals it. */
+/**
+ * Returns a warning if the certificate in use is about to expire, or is not valid now. A failed renewal often leaves
+ * the files unchanged, so only the expiry date reveals it.
+ */
 function renewalWarning(leaf: X509Certificate): string | undefined {
   const { validFromDate: from, validToDate: to } = leaf;
   const marginMs = Math.min(7 * dayMs, (to.getTime() - from.getTime()) / 10);
@@ -72,9 +76,12 @@ function renewalWarning(leaf: X509Certificate): string | undefined {
 }
 
 export interface CertificateListener {
-  /** Gets the first certificate at once, and then each new one. */
+  /** Called with the initial certificate at once, and then with each new certificate. */
   use(certificate: Certificate): void;
-  /** Called once for each reason why the files cannot be used, or are overdue. `use` ends the warning. */
+  /**
+   * Called once for each new problem: the files are unusable, or a renewal is overdue. The next call of `use` clears
+   * the warning.
+   */
   warn(message: string): void;
 }
 
@@ -108,7 +115,10 @@ export class CertificateFiles {
     let found: Certificate | Problem = this.#first;
     let used = this.#first;
     let warned: string | undefined;
-    /** A certificate that clients would refuse does not replace a valid one. It is checked again at each poll. */
+    /**
+     * Switches to the certificate last read from the files, or returns why not. One that has expired or is not valid
+     * yet does not replace a valid one, but is checked again at each poll.
+     */
     const adopt = (): string | undefined => {
       if ("problem" in found) return found.problem;
       if (found === used) return undefined;

@@ -28,11 +28,11 @@ function problemPaths(content: unknown): string[] {
   return parsed.kind === "invalid" ? parsed.problems.map((problem) => problem.path) : [];
 }
 
-test("a written file is read back unchanged", () => {
+test("a valid cluster.json is parsed back to the object that was written", () => {
   assert.deepEqual(parseClusterFile(JSON.stringify(file)), { kind: "valid", file });
 });
 
-test("all problems are reported with their paths", () => {
+test("parsing cluster.json reports every invalid or missing field by its path", () => {
   assert.deepEqual(problemPaths({ ...file, format: 3, cluster: "x", orders: 4 }), [
     "format",
     "cluster",
@@ -41,14 +41,14 @@ test("all problems are reported with their paths", () => {
   assert.deepEqual(problemPaths({}), ["format", "cluster", "engine", "orders", "marketHash", "market"]);
 });
 
-test("text that is not a JSON object is reported as such", () => {
+test("a cluster.json that is not a JSON object is reported as a problem of the whole file", () => {
   for (const text of ["", "{", "[]", "null", "3"]) {
     const parsed = parseClusterFile(text);
     assert.equal(parsed.kind === "invalid" && parsed.problems[0]?.path, "(file)", text);
   }
 });
 
-test("a manual change of the market is detected", () => {
+test("a manual edit of the market's definition in cluster.json is detected by its hash", () => {
   assert.deepEqual(problemPaths({ ...file, market: { ...market, currency: "EUR" } }), ["market"]);
 });
 
@@ -58,12 +58,12 @@ test("the hash of a market ignores the order of its fields and depends on every 
   assert.notEqual(marketHash({ ...market, maxPerOrder: 1 }), marketHash(market));
 });
 
-test("an existing cluster matches a start without flags, or with the same ones", () => {
+test("start flags do not conflict with an existing cluster if they are omitted or have the same values", () => {
   assert.deepEqual(clusterDifferences(file, {}), []);
   assert.deepEqual(clusterDifferences(file, { orders: 3, market: { ...market } }), []);
 });
 
-test("differences from an existing cluster are named", () => {
+test("starting an existing cluster with another replica count or market definition reports each difference", () => {
   const other = { ...market, items: [], sides: ["buy", "sell"] } as const;
   const words = clusterDifferences(file, { orders: 5, market: other }).join("\n");
   assert.match(words, /3 order replicas, and --orders says 5/);
@@ -72,7 +72,7 @@ test("differences from an existing cluster are named", () => {
   assert.match(clusterDifferences(file, { market: { ...market, name: "nuts" } }).join(), /"fruit".*"nuts"/);
 });
 
-test("for a large market the file has a hash of the whole definition", () => {
+test("for a market with many items, cluster.json stores a hash of the full definition, which detects a change to any item", () => {
   const items = Array.from({ length: 1_200 }, (_, i) => ({ name: `item ${i}.`, priceMinor: i, quantity: i }));
   const whole = { ...market, items };
   const head = definitionHead(whole);

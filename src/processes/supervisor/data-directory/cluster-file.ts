@@ -1,8 +1,8 @@
 /**
- * `cluster.json`: the identity, market and replicas of a data directory. It is written when the cluster is created
- * and compared with the flags at every later start, because a replica that ran with another market would silently
- * give wrong answers. It is rewritten when a replica is added or removed. Which replicas are voting members is
- * decided by the replicated log alone.
+ * `cluster.json` holds a data directory's cluster id, market definition and list of replicas. It is written when the
+ * cluster is created. Every later start compares it with the flags, because a replica that ran with another market
+ * definition would silently give wrong answers. It is rewritten when a replica is added or removed, but only the
+ * replicated log decides which replicas are voting members.
  */
 import { createHash } from "node:crypto";
 import { formatHash, parseHash } from "../../../lib/hash128.ts";
@@ -11,32 +11,37 @@ import { definitionHash } from "../../../market/definition/definition-codec.ts";
 import { definitionHead } from "../../../market/definition/definition-head.ts";
 import type { Restoration } from "../../../protocol/restoration.ts";
 
-/** The name of the file. */
+/** The name of the cluster file in the data directory. */
 export const clusterJson = "cluster.json";
 
 /** The format version of the data directory. It is increased by changes that older versions would misread. */
 export const dataFormat = 1;
-/** The version for a large market, whose items are in a separate file that older versions do not know. */
+/**
+ * The format version for a market with many initial items. They are stored in a separate file, which older versions of
+ * Bazaar cannot read.
+ */
 export const largeDataFormat = 2;
 
 const orderCounts: readonly number[] = [1, 3, 5];
 
 /**
- * What replicates the market: the embedded log, a log on an external engine, or the unsafe published protocol for
- * teaching (lab/course).
+ * The ways to replicate a market's log: embedded Raft, an external engine (etcd or PostgreSQL), or the course's unsafe
+ * published protocol, for teaching (lab/course).
  */
 export const engines = ["embedded", "etcd", "postgres", "course"] as const;
 export type Engine = (typeof engines)[number];
 
-/** Whether the log is on an engine whose address has to be given at every start. */
+/** Whether the log is kept in etcd or PostgreSQL, whose address must be given at every start. */
 export const isExternal = (engine: Engine): boolean => engine === "etcd" || engine === "postgres";
 
 /** One order replica. Ids are never reused. */
 export interface ReplicaRecord {
   readonly id: number;
   /**
-   * `forming`: its directory is being created, and no process has run there. `joining`: its process runs, and it is
-   * being added to the group. `leaving`: it is being removed from the group.
+   * The replica's stage in a membership change:
+   * - `forming`: its directory is being created, and no process has run there.
+   * - `joining`: its process runs, and it is being added to the Raft group.
+   * - `leaving`: it is being removed from the Raft group.
    */
   readonly standing: "forming" | "joining" | "member" | "leaving";
 }
@@ -56,17 +61,20 @@ export interface ClusterFile {
   readonly orders: number;
   /** The current replicas. If absent, they are the initial replicas, with ids starting at 1. */
   readonly replicas?: readonly ReplicaRecord[];
-  /** The lowest id that was never used. */
+  /** The id for the next replica that is added: the lowest one that was never used. */
   readonly nextReplica?: number;
   /** This host's identity among the market's hosts. Present only if the log is on an external engine. */
   readonly host?: HostIdentity;
   /** One entry for each time that the market was restored from a backup, the oldest first. */
   readonly restorations?: readonly Restoration[];
-  /** The market's definition, or for a large market only its head (market/definition/definition-head.ts). */
+  /**
+   * The market's definition. For a market with many items, this is only its head, without most of the items
+   * (market/definition/definition-head.ts).
+   */
   readonly market: MarketDefinition;
-  /** `marketHash(market)`, which detects manual changes. */
+  /** The hash of the `market` field, which detects manual edits. */
   readonly marketHash: string;
-  /** If `market` is only a head: the `definitionHash` of the whole definition, as hexadecimal digits. */
+  /** The hash of the complete market definition, in hexadecimal. Present only if `market` omits items. */
   readonly definitionHash?: string;
 }
 
@@ -104,7 +112,7 @@ function canonical(value: unknown): unknown {
   return Object.fromEntries(entries.map(([key, inner]) => [key, canonical(inner)]));
 }
 
-/** A hash that does not depend on the order of fields. */
+/** Hashes a market definition, or a part of one, regardless of the order of its fields. */
 export function marketHash(market: unknown): string {
   return createHash("sha256")
     .update(JSON.stringify(canonical(market)))
@@ -117,7 +125,7 @@ function formatProblem(format: unknown): string | undefined {
   return `is ${format}, but this version of Bazaar supports formats up to ${largeDataFormat}; use the version that wrote it`;
 }
 
-/** Returns the parsed file, or all problems with their paths. */
+/** Parses and validates the text of cluster.json. Returns the content, or every problem with the path of its field. */
 export function parseClusterFile(text: string): ParsedClusterFile {
   let parsed: unknown;
   try {
@@ -155,11 +163,15 @@ export function parseClusterFile(text: string): ParsedClusterFile {
   else if (hash !== marketHash(market))
     add("market", "does not match marketHash: it was changed after the market was created");
   if (problems.length > 0) return { kind: "invalid", problems };
-  // Every field was checked above. The hash shows that the market is the one that was validated when the file was written.
+  // The cast is safe: the fields were checked above, and the matching hash shows that `market` is unchanged since it
+  // was validated.
   return { kind: "valid", file: parsed as ClusterFile };
 }
 
-/** The differences between an existing cluster and the requested one, as text; empty if there are none. */
+/**
+ * Describes each way in which an existing cluster differs from what the flags request. Returns an empty list if they
+ * match.
+ */
 export function clusterDifferences(
   file: ClusterFile,
   requested: { readonly orders?: number; readonly market?: MarketDefinition; readonly engine?: Engine },
@@ -188,7 +200,8 @@ function isMarketOf(file: ClusterFile, market: MarketDefinition): boolean {
   if (file.definitionHash !== undefined && market.itemCount === undefined) {
     return formatHash(definitionHash(market)) === file.definitionHash;
   }
-  // For a large market that was restored from a backup, only the head is known.
+  // A large market that was restored from a backup has no `definitionHash`, so only the heads of the definitions can be
+  // compared.
   const known = itemCount === undefined ? market : definitionHead(market, items.length);
   return marketHash(known) === file.marketHash;
 }
@@ -199,7 +212,8 @@ function marketDifferences(ours: MarketDefinition, theirs: MarketDefinition): re
   }
   const keys = new Set([...Object.keys(ours), ...Object.keys(theirs)]) as Set<keyof MarketDefinition>;
   const differs = [...keys].filter((key) => marketHash([ours[key]]) !== marketHash([theirs[key]]));
-  // If the heads are equal, the difference is in items after the head.
+  // Only the definitions' heads (with their first items) are compared here. If those are equal, a later item must
+  // differ.
   const changed = new Set(differs.map((key) => (key === "itemCount" ? "items" : key)));
   if (changed.size === 0) changed.add("items");
   return Array.from(

@@ -1,6 +1,6 @@
 /**
- * `crash.json`: the log entry at which a standalone market last crashed. Its supervisor ends with the crash, so only
- * this file can tell the next start that the entry has failed repeatedly.
+ * `crash.json` records the log entry that a standalone market was applying when it last crashed. A crash also ends that
+ * market's supervisor, so only this file can tell the next start that the same entry has failed repeatedly.
  */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
@@ -19,20 +19,20 @@ function lastCrash(directory: string): (Crash & { readonly isRepeated: boolean }
   }
 }
 
-/** The last crash, if the one before it happened at the same entry. */
+/** Returns the last crash if the crash before it happened at the same log entry, and otherwise `undefined`. */
 export function repeatedCrash(directory: string): Crash | undefined {
   const crash = lastCrash(directory);
   return crash?.isRepeated ? crash : undefined;
 }
 
-/** Ignores a crash that no entry caused. */
+/** Stores a crash in `crash.json`. Does nothing if the crash did not happen while applying a log entry. */
 export function recordCrash(directory: string, crash: Crash): void {
   if (crash.entry === undefined) return;
   const isRepeated = crash.entry === lastCrash(directory)?.entry;
   try {
     writeDurably(pathIn(directory), JSON.stringify({ ...crash, isRepeated }));
   } catch (error) {
-    // The disk may be full.
+    // Ignore file system errors: the disk may be full.
     if (systemCode(error) === undefined) throw error;
   }
 }

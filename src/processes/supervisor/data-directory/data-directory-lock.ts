@@ -1,4 +1,7 @@
-/** Ensures that only one supervisor, and no replica of an earlier start, uses a data directory. */
+/**
+ * Ensures that a data directory is used by only one supervisor, and that no replica from an earlier start is still
+ * using it.
+ */
 
 import { join } from "node:path";
 import { usageFailure } from "../../../lib/command-line/command-failure.ts";
@@ -10,7 +13,10 @@ import { readSupervisorFile, removeSocketDirectory } from "./supervisor-file.ts"
 
 /** How long to wait for the lock of a supervisor that was just killed and has not exited yet. */
 const supervisorLockTimeoutMs = 500;
-/** How long to wait for the locks of a killed supervisor's replicas, which its watchdog kills. */
+/**
+ * How long to wait for the replicas of a killed supervisor to release their locks. The watchdog kills them in that
+ * time.
+ */
 const replicaLockTimeoutMs = 3_000;
 const lockPollMs = 20;
 

@@ -17,13 +17,13 @@ function volume(t: TestContext, mode: number): string {
 const skip = process.getuid?.() !== 0 && "only root can act as another user";
 
 for (const prepare of [prepareDirectory, prepareForRestore]) {
-  test(`${prepare.name} accepts a volume's root with lost+found, and makes it private`, (t) => {
+  test(`${prepare.name} accepts a directory that contains only lost+found, and restricts it to its owner`, (t) => {
     const root = volume(t, 0o755);
     prepare(root);
     assert.equal(statSync(root).mode & 0o777, 0o700);
   });
 
-  test(`${prepare.name} accepts the entries that operating systems put into an empty volume, but no other hidden entry`, (t) => {
+  test(`${prepare.name} accepts hidden files that operating systems put on an empty volume, but refuses a directory with .git`, (t) => {
     const root = volume(t, 0o755);
     for (const name of [".DS_Store", ".fseventsd", "._.Trashes", ".Trash-1000", "$RECYCLE.BIN", "@eaDir"])
       mkdirSync(join(root, name));
@@ -32,7 +32,7 @@ for (const prepare of [prepareDirectory, prepareForRestore]) {
     assert.throws(() => prepare(root), /it contains \.git\)/);
   });
 
-  test(`${prepare.name} accepts another user's volume if it is writable, and keeps its contents private`, {
+  test(`${prepare.name} accepts a writable directory owned by another user, and makes new entries in it private`, {
     skip,
   }, async (t) => {
     const root = volume(t, 0o777);

@@ -1,11 +1,14 @@
 /**
  * Creates and opens the data directory.
  *
- * A cluster is created in three durable steps: a marker file; the secret and the replicas' directories; and
- * `cluster.json`, which completes the creation. No process runs before the last step. So after a crash in between, the
- * next start can delete what the marker covers and create it again. Without the marker nothing is ever deleted. The
- * marker is `creating` or, for a cluster that is restored from a backup, `restoring`, so that `up` does not replace an
- * interrupted restore by a new market.
+ * A cluster is created in three durable steps:
+ * 1. Write a marker file.
+ * 2. Write the secret and the replicas' directories.
+ * 3. Write `cluster.json`, which completes the creation.
+ *
+ * No process runs before the last step. So if the next start finds the marker but no `cluster.json`, it can delete the
+ * partial files and create them again. Without the marker, nothing is ever deleted. The marker is named `creating`, or
+ * `restoring` during a restore from a backup, so that `up` does not replace an interrupted restore with a new market.
  */
 
 import { randomBytes } from "node:crypto";
@@ -44,7 +47,10 @@ export const orderName = (id: number): string => `order-${id}`;
 /** The folder in the data directory that holds the scratch market during a warm-up. */
 export const warmUpFolder = "warm-up";
 
-/** Functions that write files whose formats this folder does not know. */
+/**
+ * Functions that write the replicas' files and the bootstrap file. The caller provides them, because this module does
+ * not know those formats.
+ */
 export interface FileWriters {
   /** Create the directory of one replica, durably. */
   readonly format: (directory: string, identity: NewReplica) => Promise<void>;
@@ -58,29 +64,29 @@ export interface OpenedCluster {
   readonly secret: string;
 }
 
-/** The cluster that the flags of `up` ask for. An unset field accepts what the existing cluster has. */
+/** The cluster that the flags of `up` request. If a field is unset, any value in an existing cluster is accepted. */
 export interface RequestedCluster {
   readonly isStandalone?: boolean;
   readonly orders?: number;
   readonly market?: MarketDefinition;
   /**
-   * The default is `embedded`, even for an existing `course` cluster, because the unsafe protocol must be requested at
-   * each start.
+   * The default is `embedded`, even if the existing cluster uses `course`: that unsafe protocol must be requested
+   * explicitly at each start.
    */
   readonly engine?: Engine;
 }
 
 const creatingMarker = "creating";
-/** The line of the marker file that names the market. */
+/** Matches the line of the `creating` marker file that names the market being created. */
 const marketLine = /^Its market: (".*")$/m;
 const restoringMarker = "restoring";
 const secretFile = "secret";
-/** The commands that create a market with many items. */
+/** The name of the file with the commands that create a market with many initial items. */
 const bootstrapFileName = "founding";
 /** Files that a directory without a cluster may contain: the lock, and leftovers of an interrupted creation. */
 const leftoverPattern =
   /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock)$/;
-/** Entries that systems and tools put into an empty volume or folder. */
+/** Names of files and folders that operating systems and tools put into an otherwise empty volume or folder. */
 const systemEntries = {
   unix: /^(lost\+found|\.snap(shots?)?|\.zfs|\.Trash(-\d+)?|\.nfs[0-9a-f]+|\.directory|a?quota\.(user|group))$/,
   macOs:
@@ -95,7 +101,7 @@ const isIgnored = (entry: string): boolean =>
 
 const isReplica = (entry: string): boolean => /^order-\d+$/.test(entry);
 
-/** Runs an operation on the directory. A system error, such as a missing permission, becomes a `CommandFailure` with this advice. */
+/** Runs `use`, and turns a system error, such as a missing permission, into a `CommandFailure` that shows `advice`. */
 function withDirectoryErrors<T>(directory: string, advice: string, use: () => T): T {
   try {
     return use();
@@ -108,14 +114,14 @@ function withDirectoryErrors<T>(directory: string, advice: string, use: () => T)
   }
 }
 
-/** Keeps other users from reading the market. */
+/** Restricts the data directory to its owner, so that other users cannot read the market's data. */
 function makePrivate(directory: string): void {
   try {
     chmodSync(directory, 0o700);
   } catch (error) {
     if (systemCode(error) !== "EPERM") throw error;
-    // The directory belongs to another user, as a volume's root does. Make its contents private with the umask, which
-    // child processes inherit.
+    // The directory belongs to another user, as a mounted volume's root does, so its mode cannot be changed. Make its
+    // contents private instead, through the umask, which child processes inherit.
     accessSync(directory, constants.W_OK);
     process.umask(0o077);
     for (const entry of readdirSync(directory).filter(isReplica)) chmodSync(join(directory, entry), 0o700);
@@ -123,8 +129,8 @@ function makePrivate(directory: string): void {
 }
 
 /**
- * Create the directory if it does not exist, and make it accessible to the owner alone. Throws `CommandFailure` if it
- * has other files.
+ * Creates the data directory if it does not exist, and restricts it to its owner. Throws `CommandFailure` if it holds
+ * no market but contains unrelated files.
  */
 export function prepareDirectory(directory: string): void {
   withDirectoryErrors(directory, "Choose another directory with `bazaar up --data DIR`.", () => {
@@ -193,8 +199,8 @@ export function readClusterFile(directory: string): ParsedClusterFile | undefine
 }
 
 /**
- * The cluster of a locked directory; `undefined` if there is none. Throws `CommandFailure` if it does not match
- * `requested`.
+ * Reads the cluster in a data directory that the caller has locked, or returns `undefined` if there is none. Throws
+ * `CommandFailure` if the cluster does not match `requested`.
  */
 export function readCluster(directory: string, requested: RequestedCluster): OpenedCluster | undefined {
   if (!containsCluster(directory)) return undefined;
@@ -241,9 +247,9 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
 }
 
 /**
- * The path of the file with the commands that create the market, if that is a large one; otherwise `undefined`. If an
- * earlier version created the cluster, the file is written now: that version may have failed to create the market
- * with a single log entry.
+ * For a market with many initial items, returns the path of the bootstrap file, whose commands create the market.
+ * Returns `undefined` for a small market. If an older version of Bazaar created the cluster, the file is written now:
+ * that version tried to create the market with a single log entry, which may have failed.
  */
 export function bootstrapFileOf(
   directory: string,
@@ -267,12 +273,12 @@ export function containsCluster(directory: string): boolean {
 }
 
 /**
- * Throws `CommandFailure` if the creation of another market was interrupted here: the default market must not silently
- * replace it.
+ * Throws `CommandFailure` if the creation of a market other than the default one was interrupted in this directory. A
+ * start without `--market` must not silently replace it with the default market.
  */
 export function refuseInterruptedCreation(directory: string, defaultMarket: MarketDefinition): void {
   const path = join(directory, creatingMarker);
-  // Markers of earlier versions do not name the market.
+  // Marker files written by older versions do not name the market.
   const [, name] = existsSync(path) ? (marketLine.exec(readFileSync(path, "utf8")) ?? []) : [];
   if (name === undefined || name === JSON.stringify(defaultMarket.name)) return;
   throw usageFailure(
@@ -281,7 +287,7 @@ export function refuseInterruptedCreation(directory: string, defaultMarket: Mark
   );
 }
 
-/** A replica that `build` creates, with its directory. */
+/** The identity and directory of a replica that `buildCluster` is about to create. */
 type PlannedReplica = Required<NewReplica> & { readonly directory: string };
 
 /** The parameters of a cluster that is being created. */
@@ -294,8 +300,8 @@ interface NewCluster {
 }
 
 /**
- * Create a cluster in a locked directory that does not contain one, with the steps described at the top. `build`
- * creates the directories of the replicas, durably, and returns the rest of cluster.json.
+ * Creates a cluster in a locked directory that has none, in the three steps described at the top of this file. `build`
+ * must durably create the replicas' directories, and return the remaining fields of cluster.json.
  */
 async function buildCluster(
   directory: string,
@@ -326,7 +332,10 @@ async function buildCluster(
   return { file, secret };
 }
 
-/** The ids of a new host's order replicas; without a host, those of a market on one machine. */
+/**
+ * Returns the ids for a new host's order replicas. If `host` is undefined, the market runs on one machine, and the ids
+ * start at 1.
+ */
 export function replicaIds(orders: number, host: HostIdentity | undefined): readonly number[] {
   const first = firstIdOf(host?.number ?? 1);
   return Array.from({ length: orders }, (_, i) => first + i);
@@ -340,7 +349,10 @@ function hostFields(
   return { host, replicas, nextReplica: (ids.at(-1) ?? 0) + 1 };
 }
 
-/** Create the data directory of another host of an existing market. `shared` is the market as its other hosts know it. */
+/**
+ * Creates the data directory of a host that joins an existing market. `shared` is the cluster file that the market's
+ * other hosts have published.
+ */
 export async function joinCluster(
   directory: string,
   shared: ClusterFile,
@@ -351,7 +363,8 @@ export async function joinCluster(
   const marker = { name: creatingMarker, text };
   return await buildCluster(directory, marker, { ...joining, cluster: shared.cluster }, async (replicas) => {
     for (const { directory: own, cluster, replica } of replicas) await format(own, { cluster, replica });
-    // This includes `orders`, which stays the number of replicas that the market was created with.
+    // Keep the shared `orders` too: it is the number of replicas that the market was created with, not this host's
+    // number.
     return shared;
   });
 }
@@ -373,7 +386,8 @@ export async function createCluster(
     async (replicas) => {
       await external?.beginLog(present(replicas[0], "a replica").cluster);
       await Promise.all(replicas.map(({ directory: own, ...identity }) => format(own, identity)));
-      // The published protocol reads its items from cluster.json, so the whole definition is stored there.
+      // The course's published protocol reads its items from cluster.json, so for that engine the file holds the
+      // complete definition.
       const head = engine === "course" ? market : definitionHead(market);
       const stored = { engine, market: head, marketHash: marketHash(head) };
       if (head === market) return { format: dataFormat, ...stored };

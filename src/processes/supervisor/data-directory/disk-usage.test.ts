@@ -10,7 +10,7 @@ import { DiskMonitor, measureDisk } from "./disk-usage.ts";
 const mebibyte = 1024 * 1024;
 const hourMs = 3_600_000;
 
-test("the data size includes a symlinked replica directory, but follows no other symlinks", async (t) => {
+test("the data directory's size includes a replica directory behind a symlink, but not the targets of other symlinks", async (t) => {
   const root = mkdtempSync(join(tmpdir(), "bazaar-disk-"));
   t.after(() => rmSync(root, { recursive: true }));
   for (const folder of ["data/order-1/log", "moved", "foreign"]) {
@@ -25,7 +25,7 @@ test("the data size includes a symlinked replica directory, but follows no other
   assert.ok(freeBytes > 0 && freeBytes < totalBytes);
 });
 
-test("the time until the disk is full is estimated from the last one to six hours", async (t) => {
+test("the time until the disk is full is estimated from the drop in free space over the last one to six hours", async (t) => {
   let [nowMs, freeBytes] = [0, 0];
   const monitor = new DiskMonitor(
     async () => ({ dataBytes: 0, freeBytes, totalBytes: 1_000 }),
@@ -43,7 +43,7 @@ test("the time until the disk is full is estimated from the last one to six hour
   assert.equal(await hoursLeft(7, 800), undefined);
 });
 
-test("a hung disk is measured only once, and its previous usage is shown", async (t) => {
+test("while a disk measurement hangs, the monitor starts no further ones and returns the previous result", async (t) => {
   const usage: DiskUsage = { dataBytes: 1, freeBytes: 2, totalBytes: 3 };
   let [nowMs, asked] = [0, 0];
   const monitor = new DiskMonitor(

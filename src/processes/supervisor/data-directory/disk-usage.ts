@@ -9,7 +9,7 @@ import type { Sample } from "../../../protocol/metrics.ts";
 import type { DiskUsage } from "../../../protocol/process.ts";
 import { warmUpFolder } from "./data-directory.ts";
 
-/** The limits of the alerts DiskLow and DiskFillsUp in docs/alerts.yml. */
+/** The thresholds for low disk space. They match the alerts DiskLow and DiskFillsUp in docs/alerts.yml. */
 const diskLimits = { freeBytesMin: 1024 ** 3, fullInSecondsMin: 4 * 24 * 3_600 } as const;
 
 /** `stat` counts blocks of this size on every file system. */
@@ -17,7 +17,10 @@ const statBlockBytes = 512;
 const measurementTimeoutMs = 100;
 /** A measurement is reused for this long. */
 const measurementCacheMs = 1_000;
-/** The disk's fill rate is measured over a window between `minMs` and `maxMs` long. */
+/**
+ * Free space is sampled every `everyMs`. The disk's fill rate is estimated from a window of samples between `minMs` and
+ * `maxMs` long.
+ */
 const trend = { everyMs: 5 * 60_000, minMs: 3_600_000, maxMs: 6 * 3_600_000 } as const;
 
 /** Whether disk space is so low, or shrinking so fast, that the operator should free some. */
@@ -25,7 +28,10 @@ export function isDiskSpaceLow({ freeBytes, fullInSeconds = Number.POSITIVE_INFI
   return freeBytes < diskLimits.freeBytesMin || fullInSeconds < diskLimits.fullInSecondsMin;
 }
 
-/** The space that a file or a directory takes. One that vanishes meanwhile counts as empty. */
+/**
+ * Returns the disk space used by a file or a directory tree, in bytes. A file that is deleted during the scan counts as
+ * empty.
+ */
 async function bytesOf(path: string, statOf = lstat): Promise<number> {
   const found = await statOf(path).catch(() => undefined);
   let bytes = (found?.blocks ?? 0) * statBlockBytes;
@@ -35,8 +41,9 @@ async function bytesOf(path: string, statOf = lstat): Promise<number> {
 }
 
 /**
- * Measures a data directory. A replica's directory may be a mount or a link to another disk: then its files count too, and
- * the free space is that of the disk with the least. Rejects if the directory cannot be read.
+ * Measures a data directory's size and free space. A replica's directory may be mounted from, or linked to, another
+ * disk. Its files are then counted too, and the disk with the least free space is reported. Rejects if the directory
+ * cannot be read.
  */
 export async function measureDisk(directory: string): Promise<DiskUsage> {
   let fullest = await statfs(directory);
@@ -90,7 +97,7 @@ export class DiskMonitor {
   }
 
   async #refresh(): Promise<void> {
-    // Run one measurement at a time: on a hung disk, each would block a thread.
+    // Allow only one measurement at a time, because on a hung disk each one would block a thread of Node's pool.
     this.#staleAtMs = Number.POSITIVE_INFINITY;
     const usage = await this.#measure().catch(() => undefined);
     this.#latest = usage && { ...usage, ...this.#forecast(usage) };

@@ -4,7 +4,9 @@ import { fileSystemProblem } from "./file-system.ts";
 
 const skip = process.platform === "linux" ? false : "only Linux numbers them this way";
 
-test("unsuitable file systems are detected", { skip }, () => {
+test("network, copy-on-write and in-memory file systems are reported as unsuitable for the data directory", {
+  skip,
+}, () => {
   const problemOf = (type: number): string | undefined => fileSystemProblem("/", () => type);
   assert.match(problemOf(0x6969) ?? "", /network/);
   assert.match(problemOf(0x9123683e) ?? "", /in place/);

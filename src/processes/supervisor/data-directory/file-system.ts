@@ -1,8 +1,8 @@
 /**
  * Detects file systems that are unsuitable for the data directory, on Linux only. The file system must be local,
- * because locks and syncs on network file systems are not reliable. And it must write in place: the log reserves its
- * space in advance, so that on a full disk the market refuses orders instead of crashing. A copy-on-write file system
- * needs new space for every write in spite of that.
+ * because locks and syncs on network file systems are not reliable. It must also overwrite data in place: the log
+ * preallocates its space, so that on a full disk the market refuses orders instead of crashing. A copy-on-write file
+ * system defeats that, because every write needs new space.
  */
 import { statfsSync } from "node:fs";
 
@@ -12,7 +12,10 @@ const copyOnWriteProblem =
   "its file system does not write in place (copy-on-write): when the disk is full, replicas crash instead of refusing orders";
 const inMemoryProblem = "it is in memory, and is lost when the machine restarts";
 
-/** Keyed by the type numbers of statfs(2); the number of ZFS is from its source code. */
+/**
+ * The problem of each unsuitable file system, keyed by its type number in statfs(2). ZFS's number comes from the ZFS
+ * source code.
+ */
 const problemsByType: ReadonlyMap<number, string> = new Map([
   [0x6969, networkProblem], // NFS
   [0x517b, networkProblem], // SMB, three versions

@@ -1,8 +1,9 @@
 /**
- * The highest position that the market is known to have reached. It is kept in a file outside the replicas' directories,
- * so it outlasts them and the log. A leader whose log ends before it does not take orders (processes/replica/replica.ts).
+ * Stores the highest position that the market is known to have reached, so that a loss of log entries can be detected.
+ * The file is outside the replicas' directories, so it survives their loss and the loss of the log. A leader whose log
+ * ends before this position takes no orders (processes/replica/replica.ts).
  *
- * The file is about a second behind, and is written in the background: no order waits for it.
+ * The file is written in the background, and lags by about a second. No order waits for it.
  */
 
 import { rename, writeFile } from "node:fs/promises";
@@ -36,7 +37,7 @@ export class HighestPosition {
     return this.#value;
   }
 
-  /** Returns whether the position is higher than the one known so far. */
+  /** Records `position` if it is higher than the highest one known so far, and returns whether it was. */
   raise(position: number): boolean {
     if (!(position > this.#value)) return false;
     this.#value = position;
@@ -44,7 +45,7 @@ export class HighestPosition {
     return true;
   }
 
-  /** Resolves when the file has the value, or cannot be written. */
+  /** Resolves when the current position has been written to the file, or the write has failed. */
   async written(): Promise<void> {
     await this.#writing;
   }

@@ -1,24 +1,27 @@
-/** The record that each host publishes for the other hosts, on the engine that keeps the log. */
+/** The record that each host publishes for the other hosts, in the etcd or PostgreSQL database that keeps the log. */
 import type { ServiceAddress } from "../../../lib/net/address.ts";
 
 export interface HostRecord {
   readonly name: string;
   /** The address at which the other hosts reach this one. */
   readonly address: string;
-  /** The port for requests of other supervisors. */
+  /** The port on which this host's supervisor accepts requests from other supervisors. */
   readonly controlPort: number;
   readonly orders: readonly { readonly id: number; readonly name: string; readonly port: number }[];
-  /** The heartbeat: the host's wall clock, in Unix milliseconds. It keeps changing while the host runs. */
+  /**
+   * The heartbeat: the host's wall clock time when it wrote this record, in Unix milliseconds. It keeps changing while
+   * the host runs.
+   */
   readonly beat: number;
-  /** The id of the host's market. Hosts of older versions announce neither this field nor the following ones. */
+  /** The cluster id of the host's market. Hosts that run an older version omit this field and all fields below. */
   readonly cluster?: string;
   /** The highest position that this host knows the market to have reached. See highest-position.ts. */
   readonly highestPosition?: number;
-  /** Whether one of the host's replicas has found that the log lacks committed entries. */
+  /** Whether one of the host's replicas has detected that committed entries are missing from the log. */
   readonly isLogLost?: boolean;
   /** The ids of the replicas, of any host, to which this host's front-ends are connected. */
   readonly reaches?: readonly number[];
-  /** The ids of this host's replicas that could lead. A draining host has none. */
+  /** The ids of this host's replicas that are able to become leader. The list is empty while the host is draining. */
   readonly candidates?: readonly number[];
   readonly isDraining?: boolean;
 }
@@ -26,7 +29,10 @@ export interface HostRecord {
 export const hostsPrefix = "hosts/";
 export const hostKey = (name: string): string => `${hostsPrefix}${name}`;
 
-/** The ids of processes are unique in the whole market: those of host 1 begin at 1, of host 2 at 11, and so on. */
+/**
+ * Each host has a block of this many process ids, so that ids are unique across the market: host 1 starts at 1, host 2
+ * at 11, and so on.
+ */
 const idsPerHost = 10;
 export const firstIdOf = (hostNumber: number): number => (hostNumber - 1) * idsPerHost + 1;
 

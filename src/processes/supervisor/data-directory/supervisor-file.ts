@@ -13,7 +13,7 @@ import { parseJsonObject } from "../../../lib/json-object.ts";
 
 export interface SupervisorFile {
   readonly pid: number;
-  /** The token on the command line of every process of this run. */
+  /** The random id of this start, which appears on the command line of every process that the supervisor runs. */
   readonly run: string;
   /** The path of the control socket. */
   readonly socket: string;
@@ -21,9 +21,11 @@ export interface SupervisorFile {
   readonly url: string;
   /** The public address, if it uses TLS. */
   readonly publicUrl?: string;
-  /** The token that gives subcommands on this machine every permission. Older supervisors have none. */
+  /**
+   * The token that gives subcommands on this machine every permission. Supervisors of older versions do not write it.
+   */
   readonly localToken?: string;
-  /** What the market was started with. Older supervisors record none. */
+  /** The settings that the market was started with. Supervisors of older versions do not write them. */
   readonly settings?: readonly SettingInForce[];
 }
 
@@ -52,13 +54,16 @@ export function readSupervisorFile(directory: string): SupervisorFile | undefine
 
 /** Writes `supervisor.json` durably. */
 export function writeSupervisorFile(directory: string, { socket, ...others }: SupervisorFile): void {
-  // Store the socket's path relative to the directory: subcommands for a copy of the directory must not reach the
-  // original's supervisor.
+  // If the socket is in the data directory, store a relative path. Otherwise a subcommand run on a copy of the
+  // directory would reach the original's supervisor.
   const file = { ...others, socket: dirname(socket) === directory ? socketName : socket };
   writeDurably(join(directory, fileName), `${JSON.stringify(file)}\n`);
 }
 
-/** Remove all files that refer to a control socket that was closed. */
+/**
+ * Deletes `supervisor.json`, and the control socket's temporary directory if there is one. Call it after closing the
+ * socket.
+ */
 export function removeSupervisorFile(directory: string, socket: string): void {
   rmSync(join(directory, fileName), { force: true });
   if (dirname(socket) !== directory) removeSocketDirectory(socket);
@@ -75,8 +80,8 @@ export function chooseSocket(directory: string): string {
 }
 
 /**
- * Remove the directory of a control socket if it was created only for that socket. The path may come from a copied
- * data directory and lead into the data directory of the original.
+ * Deletes a control socket's directory, but only if it is a temporary one that was created for that socket. The check
+ * matters because the path may come from a copied data directory, and point into the original data directory.
  */
 export function removeSocketDirectory(socket: string): void {
   const directory = dirname(socket);

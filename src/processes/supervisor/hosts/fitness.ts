@@ -1,6 +1,7 @@
 /**
- * Whether the replicas of this host should lead, judged by what the running hosts announce. Pure. The engine alone decides
- * who does lead, so a wrong verdict can cause a change of leader, but cannot break a guarantee.
+ * Pure functions that judge from the running hosts' records whether this host's replicas are fit to lead. Only the
+ * external engine (etcd or PostgreSQL) decides who actually leads, so a wrong judgement can cause a change of leader,
+ * but cannot break a guarantee.
  */
 import type { HostRecord } from "../data-directory/host-record.ts";
 
@@ -8,8 +9,8 @@ import type { HostRecord } from "../data-directory/host-record.ts";
 export const clockToleranceMs = 5_000;
 
 /**
- * Whether a majority of the running hosts disagrees with this host's clock. `offsetsMs` is how far each other host's
- * clock is ahead.
+ * Whether a majority of the running hosts agree with each other on a time that differs from this host's clock.
+ * `offsetsMs` says how far each other host's clock is ahead of this host's.
  */
 export function isClockOutlier(offsetsMs: readonly number[]): boolean {
   const agree = (a: number, b: number): boolean => Math.abs(a - b) <= clockToleranceMs;
@@ -19,13 +20,13 @@ export function isClockOutlier(offsetsMs: readonly number[]): boolean {
   );
 }
 
-/** All hosts that run, this one included. */
+/** The records of all running hosts, including this one. */
 type Hosts = readonly Pick<HostRecord, "reaches" | "candidates">[];
 
 const countHostsReaching = (id: number, hosts: Hosts): number =>
   hosts.filter(({ reaches }) => reaches?.includes(id)).length;
 
-/** Whether more hosts reach some other replica that could lead. */
+/** Whether another replica that could lead is reachable from more hosts than `replica` is. */
 export function hasBetterConnectedCandidate(replica: number, hosts: Hosts): boolean {
   return hosts.some(({ candidates = [] }) =>
     candidates.some((id) => countHostsReaching(id, hosts) > countHostsReaching(replica, hosts)),

@@ -1,5 +1,6 @@
 /**
- * Coordinates this host with the market's other hosts: publishes its record, tracks theirs, and answers their supervisors.
+ * Coordinates this host with the market's other hosts: publishes this host's record, tracks the other hosts' records,
+ * and answers requests from their supervisors.
  */
 import { createHmac } from "node:crypto";
 import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
@@ -41,7 +42,7 @@ export interface HostGroupOptions {
   readonly control: Required<Address>;
   readonly market: () => ControlledMarket;
   readonly supervisor: Supervisor;
-  /** Called with the events of other hosts while somebody watches here. */
+  /** Called with each event from another host, while a client on this host is watching events. */
   readonly publish: (event: TimelineEvent) => void;
 }
 
@@ -53,7 +54,9 @@ export class HostGroup implements RemoteHosts {
   readonly #eligibility = new LeaderEligibility();
   readonly #server: ControlServer;
   #up = new Set<string>();
-  /** The addresses and states of the other hosts, as this host's processes last heard them. */
+  /**
+   * The other hosts' addresses and up/down states after the previous sync, as JSON. It is compared to detect changes.
+   */
   #lastHostStates = "";
 
   private constructor(options: HostGroupOptions, server: ControlServer) {
@@ -73,7 +76,7 @@ export class HostGroup implements RemoteHosts {
     supervisor.remoteHosts = this;
   }
 
-  /** Resolves when the other hosts are known. */
+  /** Joins the market's group of hosts. Resolves after the first attempt to read the other hosts' records. */
   static async join(options: HostGroupOptions): Promise<HostGroup> {
     const { market, supervisor } = options;
     const server = await ControlServer.openToHosts(options.control, {
@@ -131,7 +134,10 @@ export class HostGroup implements RemoteHosts {
     return retired ?? (await routeRequest(this.#options.market(), this.#others, request));
   }
 
-  /** Call this when the watch level of this host changes. */
+  /**
+   * Sets the level of detail at which this host watches the other hosts' events. Call it whenever local watchers come
+   * or go.
+   */
   setWatched(level: WatchLevel): void {
     this.#others.setWatching(level);
   }
@@ -185,7 +191,7 @@ export class HostGroup implements RemoteHosts {
       cluster,
       address: control.host,
       controlPort: control.port,
-      // Replicas can be added and removed.
+      // List the replicas from the current status, because some may have been added or removed since the start.
       orders: processes.flatMap(({ id, name: order }) => {
         const port = layout.outside.get(order)?.port;
         return port === undefined ? [] : [{ id, name: order, port }];
@@ -200,7 +206,8 @@ export class HostGroup implements RemoteHosts {
 
   #onSynced(self: Omit<HostRecord, "beat">, hosts: readonly KnownHost[]): void {
     const { supervisor, name } = this.#options;
-    // Ignore a stale record: it is stored on the same engine as the log, and may be just as outdated.
+    // Take the highest position only from up-to-date host records. A stale record is stored in the same engine as the
+    // log, and may be as outdated as the log.
     for (const { record, isCurrent } of hosts) if (isCurrent) supervisor.reached(record.highestPosition ?? 0);
     const before = this.#eligibility.obstacle;
     for (const [id, fitness] of this.#eligibility.evaluate(self, hosts))

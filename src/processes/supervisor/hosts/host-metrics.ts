@@ -1,10 +1,13 @@
-/** The metrics of the other hosts' processes, and this supervisor's own about the hosts and the engine. */
+/**
+ * Combines the metrics of the other hosts' processes with this supervisor's own metrics about the hosts and the
+ * external engine.
+ */
 import type { ProcessMetrics, Sample } from "../../../protocol/metrics.ts";
 import type { KnownHost } from "./host-registry.ts";
 
 /**
- * `answers` contains the metrics of each responding host, keyed by its name. A silent host keeps its series, with the
- * value 0, because no alert fires for a series that has vanished.
+ * Builds the metrics about other hosts. `answers` has the metrics of each host that responded, by host name. A host
+ * that did not respond is reported with "up" metrics of 0, because an alert would not fire for a missing series.
  */
 export function hostMetrics(
   self: string,

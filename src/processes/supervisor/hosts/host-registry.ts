@@ -1,7 +1,7 @@
 /**
- * Announces this host to the others once a second, and follows their announcements. Whether a host runs is judged by
- * changes of its record, never by comparing wall clocks, which may be wrong. If its record stops changing, the host is asked
- * directly, because the engine may be at fault.
+ * Publishes this host's record once a second, and reads the other hosts' records. A host counts as running while its
+ * record keeps changing. Wall clocks are not compared for that, because they may be wrong. If a record stops changing,
+ * its host is asked directly, because the fault may lie with the engine that stores the records.
  */
 import type { Engine } from "../../../replication/external/port/engine.ts";
 import { type HostRecord, hostKey, hostsPrefix } from "../data-directory/host-record.ts";
@@ -10,7 +10,10 @@ const heartbeatIntervalMs = 1_000;
 /** A record that has not changed for this long is out of date. */
 export const recordStaleAfterMs = 3_000;
 const silentAfterMs = 5_000;
-/** The replicas of a host that has been silent for this long no longer hold back the log's trimming and new rules. */
+/**
+ * After a host has been silent for this long, the market no longer waits for its replicas before trimming the log or
+ * adopting a new rules version.
+ */
 const abandonedAfterMs = 24 * 60 * 60_000;
 
 export interface KnownHost {
@@ -33,7 +36,10 @@ interface HostObservation {
 }
 
 export interface HostRegistryOptions {
-  /** The engine connection, which is closed together with the registry. The registry does not report its failures. */
+  /**
+   * The connection to the engine. The registry closes it on `close`, and ignores its errors, so the caller must report
+   * them.
+   */
   readonly engine: Engine;
   readonly self: () => Promise<Omit<HostRecord, "beat">>;
   /** Resolves to whether the host answers a direct request. */
@@ -48,7 +54,7 @@ const isAbandonedRecord = ({ beat }: HostRecord): boolean => Date.now() - beat >
 export class HostRegistry {
   readonly #options: HostRegistryOptions;
   readonly #observed = new Map<string, HostObservation>();
-  /** When the last successful read of the records began. */
+  /** When the last successful read of the hosts' records began, on the monotonic clock. */
   #readAt = never;
   #timer: NodeJS.Timeout | undefined;
   #closed = false;
@@ -62,7 +68,8 @@ export class HostRegistry {
     return Array.from(this.#observed.values(), ({ record, changedAt, heardAt, clockOffsetMs }) => {
       const isUp = now - heardAt < silentAfterMs;
       const isCurrent = now - changedAt < recordStaleAfterMs;
-      // If the host was ever seen running, its silence is measured with this host's monotonic clock.
+      // If the other host was ever seen running, measure its silence with the local monotonic clock. Otherwise rely on
+      // the timestamp in its record.
       const isAbandoned = heardAt === never ? isAbandonedRecord(record) : now - heardAt > abandonedAfterMs;
       return { record, isUp, isCurrent, isAbandoned, clockOffsetMs: isCurrent ? clockOffsetMs : undefined };
     });
@@ -89,7 +96,8 @@ export class HostRegistry {
   async #sync(): Promise<void> {
     const { engine, synced } = this.#options;
     const self = await this.#options.self();
-    // A full engine refuses writes, and still answers reads.
+    // Go on to read the records even if this write fails: an engine that is out of space refuses writes, but still
+    // answers reads.
     await engine
       .putRecord(hostKey(self.name), JSON.stringify({ ...self, beat: Date.now() }))
       .catch(() => undefined);
@@ -99,7 +107,8 @@ export class HostRegistry {
       .then((texts) => Array.from(texts.values(), (text): HostRecord => JSON.parse(text)))
       .catch(() => undefined);
     if (all !== undefined) {
-      // Hosts of a former market may still write under the same name.
+      // Skip this host's own record, and those with another cluster id: hosts of a former market may still write to the
+      // same place.
       const isOther = ({ name, cluster = self.cluster }: HostRecord): boolean =>
         name !== self.name && cluster === self.cluster;
       const records = all.filter(isOther);
@@ -116,7 +125,8 @@ export class HostRegistry {
     const now = performance.now();
     const observed = this.#observed.get(record.name);
     if (observed === undefined) {
-      // A record that is seen for the first time may be stale. Its host counts as up until the record is seen not to change.
+      // A record that is seen for the first time may be stale. Assume that its host is up, until later reads show that
+      // the record does not change.
       const heardAt = isAbandonedRecord(record) ? never : now;
       this.#observed.set(record.name, {
         record,
@@ -126,7 +136,8 @@ export class HostRegistry {
         isAsked: false,
       });
     } else if (observed.record.beat !== record.beat) {
-      // The record was written between the previous read and now.
+      // Estimate the host's clock offset by assuming that it wrote the record halfway between the previous read and
+      // now.
       const sinceMs = now - this.#readAt;
       const clockOffsetMs = sinceMs < recordStaleAfterMs ? record.beat + sinceMs / 2 - Date.now() : undefined;
       Object.assign(observed, { record, changedAt: now, heardAt: now, clockOffsetMs });

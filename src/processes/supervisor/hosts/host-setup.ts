@@ -22,16 +22,16 @@ import {
 
 interface Creator {
   readonly name: string;
-  /** Called once, when this host begins to wait. */
+  /** Called once, when this host begins to wait for the creating host. */
   readonly onWait: () => void;
-  /** The wait ends when this returns true. */
+  /** Polled while waiting for the creating host. Returning true aborts the wait. */
   readonly isStopping: () => boolean;
 }
 
 const pollIntervalMs = 1_000;
 
 export interface HostFlags {
-  /** The address of the engine. */
+  /** The URL of the external engine (etcd or PostgreSQL). */
   readonly url: string;
   /** Whether the host joins a market that other hosts run. */
   readonly joins: boolean;
@@ -65,7 +65,10 @@ export class HostSetup {
     return this.#flags.url;
   }
 
-  /** Called if the data directory has no market yet. Changes nothing but the engine's list of hosts. */
+  /**
+   * Decides whether this host creates the market or joins it. Call it only if the data directory has no market yet. Its
+   * only side effect is to add this host to the engine's list of hosts.
+   */
   async begin(): Promise<FirstStart> {
     const { url, joins, secret } = this.#flags;
     const secretLocationHint =
@@ -105,14 +108,15 @@ export class HostSetup {
     try {
       if (tokenHash !== (await sharedToken(url))) await shareToken(url, tokenHash);
     } catch (error) {
-      // A full engine must not keep a host from starting. `status` shows the refusal, and the next start tries again.
+      // An engine that is out of space must not keep this host from starting. `status` shows the refused write, and the
+      // next start tries again.
       if (!(error instanceof CommandFailure)) throw error;
     }
   }
 
   /**
-   * Returns true if this host must create the market that it was told to join. If another host is the creator, waits
-   * for that host.
+   * Returns true if this host is the designated creator and the market does not exist yet. If another host is the
+   * creator, waits until that host has created the market, and returns false.
    */
   async #shouldCreateMarket(): Promise<boolean> {
     const { url, creator } = this.#flags;

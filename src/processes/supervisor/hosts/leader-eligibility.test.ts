@@ -15,14 +15,17 @@ const other = (changes: Partial<HostRecord> = {}, isCurrent = true): KnownHost =
 
 const draining = { isDraining: true, candidates: [] };
 
-/** The verdicts on the replica of a host that begins to drain, for each state of the other host. */
+/**
+ * Returns the fitness of a draining host's replica after each of several syncs. Each argument is the other host's state
+ * in one sync.
+ */
 function verdicts(...others: readonly KnownHost[]): readonly unknown[] {
   const advice = new LeaderEligibility();
   advice.evaluate(record(1, {}), [other()]);
   return others.map((host) => advice.evaluate(record(1, draining), [host]).get(1));
 }
 
-test("a draining host announces the drain, hands over leadership, and then leads only as a last resort", () => {
+test("a draining host's replica stays fit for one sync, then gives up leadership, and afterwards leads only as a last resort", () => {
   assert.deepEqual(verdicts(other(), other(), other(), other()), [
     "fit",
     "unfit",
@@ -31,7 +34,7 @@ test("a draining host announces the drain, hands over leadership, and then leads
   ]);
 });
 
-test("a draining host leads as usual without a successor", () => {
+test("a draining host's replica remains fit to lead if no other host can take over", () => {
   for (const host of [other(draining), other({}, false), other({ reaches: [1] })])
     assert.deepEqual(verdicts(host, host, host), ["fit", "fit", "fit"]);
   assert.deepEqual(verdicts(other(), other(draining)), ["fit", "fit"], "both began together");

@@ -1,24 +1,34 @@
-/** Tells the replicas of this host, after each sync with the other hosts, whether they should lead (fitness.ts). */
+/**
+ * Decides after each sync with the other hosts whether this host's replicas are fit to lead. fitness.ts has the
+ * criteria.
+ */
 import type { Fitness } from "../../../protocol/process.ts";
 import { newHostPosition } from "../data-directory/highest-position.ts";
 import type { HostRecord } from "../data-directory/host-record.ts";
 import { hasBetterConnectedCandidate, hasSuccessor, isClockOutlier } from "./fitness.ts";
 import { type KnownHost, recordStaleAfterMs } from "./host-registry.ts";
 
-/** A replica counts as poorly reachable only after this many syncs, because a new process needs a moment to connect. */
+/**
+ * A replica counts as poorly connected only after this many consecutive syncs have found it so, because a new process
+ * needs a moment to connect.
+ */
 const poorlyConnectedRoundsMin = 3;
 
 /**
- * A draining host hands over in this sync round, counting consecutive rounds with a successor. Waiting one round lets hosts that
- * drain together learn of each other. Its replicas are `unfit` during this round, because a `last-resort` replica that recently
- * gave way would not resign. Afterwards they are `last-resort`, in case the successor does not take over.
+ * The sync round in which a draining host gives up leadership, counting consecutive rounds in which another host could
+ * take over. Waiting one round lets hosts that begin to drain together learn of each other.
+ *
+ * During this round the host's replicas are rated `unfit`, because a leader rated `last-resort` does not resign if it
+ * has recently done so. Afterwards they are rated `last-resort`, so that they can lead again if no other host takes
+ * over.
  */
 const handOverRound = 2;
 
 const obstacles = {
   wrongClock:
     "this host's clock differs from those of most hosts: its replicas do not lead until the clock is corrected",
-  // This host may have appended to the truncated log while the other host was away, so its own position check may pass.
+  // Trust the other host's report. This host may have appended to the truncated log while that host was away, so its
+  // own check of the log's position may pass.
   lostLog: "another host has found that the log lacks entries: no replica leads; see `bazaar status`",
   newHost:
     "a new host cannot tell whether the log is complete, so it leads only after it has heard from another host. " +
@@ -50,15 +60,19 @@ export class LeaderEligibility {
     return this.#hasWrongClock;
   }
 
-  /** Whether a replica of another host could take over. Without one, a draining host leads as usual. */
+  /** Whether a replica on another host could take over as leader. If none can, a draining host keeps leading. */
   get hasSuccessor(): boolean {
     return this.#hasSuccessor;
   }
 
-  /** The fitness of each of this host's replicas, by id. */
+  /**
+   * Rates how fit each of this host's replicas is to lead, and returns the ratings by replica id. Call it after each
+   * sync.
+   */
   evaluate(self: Omit<HostRecord, "beat">, others: readonly KnownHost[]): ReadonlyMap<number, Fitness> {
     const current = others.filter(({ isCurrent }) => isCurrent);
-    // At its start a host first listens to the others: they may know that its clock is wrong, or that the log is too old.
+    // After starting, a host first waits for the other hosts' records: they may show that its clock is wrong, or that
+    // the log is missing entries.
     this.#hasFinishedDiscovery ||=
       current.length === others.length || performance.now() - this.#startedAt > recordStaleAfterMs;
     this.#hasWrongClock = isClockOutlier(current.flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []));

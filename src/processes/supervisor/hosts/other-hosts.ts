@@ -1,6 +1,6 @@
 /**
- * The other hosts of the market as this supervisor sees them: their status, metrics and events, and requests for their
- * processes. Each supervisor acts only on its own processes, and passes on what concerns others.
+ * The client with which this supervisor reaches the market's other hosts. It fetches their status, metrics and events,
+ * and forwards control requests to them, because each supervisor acts only on its own processes.
  */
 
 import type { Socket } from "node:net";
@@ -73,7 +73,7 @@ export class OtherHosts {
     return (await this.#ask(record, { verb: "status" })) !== undefined;
   }
 
-  /** The replies of all hosts that answer. */
+  /** Sends a request to every host that is up, and returns the replies that arrive in time. */
   async askAll(request: ControlRequest, withinMs = responseTimeoutMs): Promise<readonly ControlReply[]> {
     const up = this.#hosts.filter(({ isUp }) => isUp);
     const replies = await Promise.all(up.map(({ record }) => this.#ask(record, request, withinMs)));
@@ -106,7 +106,7 @@ export class OtherHosts {
     );
   }
 
-  /** Watches every host that is up while somebody watches here. */
+  /** Keeps an event stream open to every host that is up, as long as a client on this host is watching events. */
   #followEvents(): void {
     const hostsToWatch = new Map(
       this.#level !== "off"

@@ -8,7 +8,10 @@ import { type EngineAddress, parseEngineUrl } from "../../../replication/externa
 const connectTimeoutMs = 1_000;
 const attempts = 10;
 
-/** Returns the local address of a connection to the given machine, or `undefined` if the machine is unreachable. */
+/**
+ * Connects to the given machine, and returns the connection's local IP address. Returns `undefined` if the machine is
+ * unreachable.
+ */
 async function localAddressTowards({
   host,
   port,
@@ -26,8 +29,9 @@ async function localAddressTowards({
 }
 
 /**
- * The local address of a connection to the engine. It is a loopback address only if all of the engine's nodes are on loopback.
- * Throws `CommandFailure` if no machine of the engine can be reached: with a wrong address, the other hosts could not connect.
+ * Finds this host's IP address by connecting to the external engine (etcd or PostgreSQL) and reading the connection's
+ * local address. It returns a loopback address only if all reachable engine nodes are on loopback. If no node can be
+ * reached, it throws `CommandFailure` instead of guessing, because other hosts could not connect to a wrong address.
  */
 export async function ownAddress(url: string): Promise<string> {
   const parsed = parseEngineUrl(url);

@@ -1,6 +1,6 @@
 /**
- * Carries out a control request on all hosts that it concerns. Names of processes are unique in the market, so a request
- * goes to the host that runs the process.
+ * Routes a control request to every host that it concerns. Process names are unique across the market, so a request for
+ * a process goes to the host that runs it.
  */
 
 import { noLinkRules } from "../../../lib/net/link-faults.ts";
@@ -49,7 +49,8 @@ export async function routeRequest(
     case "repair":
     case "member-remove": {
       const rows = rowsNamed(await supervisor.statusOfAllHosts(), request.name);
-      // The local handler also waits for a leader, and explains what is wrong.
+      // If the name matches no process, or only local ones, use the local handler. It also waits for a leader, and
+      // explains an invalid name.
       if (typeof rows === "string" || rows.every(({ host }) => host === undefined))
         return await handleControlRequest(market, request);
       return combineReplies(

@@ -1,6 +1,7 @@
 /**
- * The records that a market's hosts share on the engine that keeps its log: the market's definition, and each host's number. So a
- * new host needs only the engine's address and the market's secret.
+ * Reads and writes the records that a market's hosts share in the external engine (etcd or PostgreSQL): the market's
+ * definition, and each host's number. Thanks to them, a new host needs only the engine's address and the market's
+ * secret.
  */
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,7 +17,7 @@ import { type HostRecord, hostKey, hostsPrefix } from "../data-directory/host-re
 const marketKey = "market";
 const tokenKey = "token-hash";
 const numbersPrefix = "numbers/";
-/** A host that runs renews its record more often than this. */
+/** How long to wait to see whether a host is running. A running host updates its record within this time. */
 const heartbeatWaitMs = 2_500;
 const hostsMax = 99;
 
@@ -32,7 +33,7 @@ interface MarketRecord {
 
 const hashOf = (secret: string): string => createHash("sha256").update(`bazaar ${secret}`).digest("hex");
 
-/** Some of the engine's machines may be down: each attempt asks another one. */
+/** How often an engine operation is tried. Each attempt asks a different engine node, because some may be down. */
 const attempts = 6;
 const retryMs = 250;
 
@@ -79,14 +80,17 @@ export function hasMarket(url: string): Promise<boolean> {
   return withEngine(url, async (engine) => (await readMarketRecord(engine)) !== undefined);
 }
 
-/** Whether the log continues a backup. A restore bootstraps it, and only the first start records the market. */
+/**
+ * Whether the log in the engine was restored from a backup. `hasMarket` cannot tell, because the market's record is
+ * written only at the first start after the restore.
+ */
 export function isRestored(url: string): Promise<boolean> {
   return withEngine(url, async (engine) => ((await engine.read())?.base.index ?? 0) > 0);
 }
 
 /**
- * Whether some host has announced that the market's first entries are committed. A host that joined earlier could be
- * elected first, and would take the empty log for a lost one.
+ * Whether some host has announced that the market's first log entries are committed. Other hosts must not join before
+ * that: one of them could be elected first, and would mistake the empty log for a lost one.
  */
 export function isBootstrapped(url: string): Promise<boolean> {
   return withEngine(url, async (engine) => {
@@ -94,18 +98,19 @@ export function isBootstrapped(url: string): Promise<boolean> {
       (await engine.records(hostsPrefix)).values(),
       (text): HostRecord => JSON.parse(text),
     );
-    // Hosts of older versions announce no position.
+    // Hosts that run an older version publish no position. Assume that their market is bootstrapped.
     return hosts.some(
       ({ highestPosition }) => highestPosition === undefined || highestPosition > newHostPosition,
     );
   });
 }
 
-/** Throws `CommandFailure` if the log belongs to a market already. To be called before another one is created. */
+/** Throws `CommandFailure` if the log at this address already belongs to a market. Call it before creating a market. */
 export function requireUnusedLog(url: string): Promise<void> {
   return withEngine(url, async (engine) => {
     const found = await readMarketRecord(engine);
-    // If the engine has lost its data, running hosts will have announced themselves there again.
+    // Host records without a market record mean that the engine has lost its data, and running hosts have since
+    // published their records again.
     if (found === undefined && (await engine.records(hostsPrefix)).size > 0)
       throw usageFailure(
         "Hosts of a market use this address, but the engine has lost that market.",
@@ -119,9 +124,9 @@ export function requireUnusedLog(url: string): Promise<void> {
   });
 }
 
-/** Begins the log of a new market. */
+/** Initialises the log of a new market in the external engine. */
 export async function beginLog(url: string, cluster: string): Promise<void> {
-  // Another host may have created a market since the first check.
+  // Check again, because another host may have created a market since this host began to start.
   await requireUnusedLog(url);
   await withEngine(url, (engine) => bootstrapLog(engine, cluster));
 }
@@ -138,8 +143,9 @@ export function sharedToken(url: string): Promise<string | undefined> {
 }
 
 /**
- * Records this market as the log's owner. Throws `CommandFailure` if the log belongs to another market. An engine without
- * a log is left unchanged: the replicas refuse it, and print recovery advice.
+ * Records in the engine that the log belongs to this market. Throws `CommandFailure` if it belongs to another market.
+ * If the engine has no log at all, this does nothing: the replicas then refuse to use the engine, and print recovery
+ * advice.
  */
 export function claimLog(url: string, file: ClusterFile, secret: string): Promise<void> {
   return withEngine(url, async (engine) => {
@@ -147,7 +153,7 @@ export function claimLog(url: string, file: ClusterFile, secret: string): Promis
     if (log === undefined) return;
     const { replicas: _, nextReplica: __, host: ___, ...common } = file;
     const record: MarketRecord = { file: JSON.stringify(common), secretHash: hashOf(secret) };
-    // A market that was restored here claims the log at its first start.
+    // Add the market's record if it is missing, as it is at the first start after a restore.
     if (!isOtherMarketsLog(log, file.cluster)) await engine.addRecord(marketKey, JSON.stringify(record));
     const found = await readMarketRecord(engine);
     if (found?.file.cluster === file.cluster) return;
@@ -158,7 +164,10 @@ export function claimLog(url: string, file: ClusterFile, secret: string): Promis
   });
 }
 
-/** The market that a new host joins. Throws `CommandFailure` if there is none, or the secret is not the market's. */
+/**
+ * Reads the cluster file of the market that a new host is joining. Throws `CommandFailure` if the engine has no market,
+ * or if `secret` is wrong.
+ */
 export function marketToJoin(url: string, secret: string): Promise<ClusterFile> {
   return withEngine(url, async (engine) => {
     const found = await readMarketRecord(engine);
@@ -178,8 +187,8 @@ export function marketToJoin(url: string, secret: string): Promise<ClusterFile> 
 }
 
 /**
- * The number of the host with this name: the one that it had before, or a new one. Throws `CommandFailure` if a host with
- * this name is running.
+ * Returns the number for the host with this name: the number that it had before, or else the next free one. Throws
+ * `CommandFailure` if a host with this name is running.
  */
 export function allocateHostNumber(url: string, name: string): Promise<number> {
   return withEngine(url, async (engine) => {

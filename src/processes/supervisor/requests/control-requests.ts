@@ -16,7 +16,7 @@ import {
 import type { ReplicaChanges } from "./replica-changes.ts";
 import type { StoreRepair } from "./store-repair.ts";
 
-/** What the requests act on. */
+/** The parts of a running market that control requests act on. */
 export interface ControlledMarket {
   readonly supervisor: Supervisor;
   readonly repairs: StoreRepair;
@@ -26,7 +26,10 @@ export interface ControlledMarket {
   readonly stop: () => Promise<void>;
 }
 
-/** `watch` has no handler: the control server itself publishes the events. */
+/**
+ * The kinds of control request that have a handler here. `watch` is excluded, because the control server handles it
+ * itself.
+ */
 type HandledKind = Exclude<ControlKind, "watch">;
 type Handler<Kind extends HandledKind> = (
   market: ControlledMarket,
@@ -37,7 +40,10 @@ const membershipUnavailableMessage =
   "Members can be changed only after the market has started, and not in a market with --log course.";
 const untilHeal = "until `heal`";
 
-/** Handles a request for each process that its `name` stands for. It is refused only if it is refused for all of them. */
+/**
+ * Builds a handler that runs `act` on each process that the request's `name` selects. The request is refused only if
+ * `act` refuses for all of them.
+ */
 function forEachProcess<Kind extends "kill" | "start" | "pause" | "resume" | "slow">(
   act: (
     process: SupervisedProcess,
@@ -54,7 +60,7 @@ function forEachProcess<Kind extends "kill" | "start" | "pause" | "resume" | "sl
   };
 }
 
-/** Handles a request for a single process. */
+/** Builds a handler for a request whose `name` must select exactly one process. */
 function forSingleProcess<Kind extends "repair" | "member-remove">(
   act: (name: string, market: ControlledMarket) => Promise<ControlReply>,
 ): Handler<Kind> {
@@ -140,7 +146,7 @@ const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
   },
 };
 
-/** These requests need separate processes, which can be stopped, started or disconnected individually. */
+/** Requests that a standalone market refuses, because they stop, start or disconnect individual processes. */
 const needsProcesses: ReadonlySet<HandledKind> = new Set([
   "kill",
   "start",
@@ -166,7 +172,10 @@ export function handleControlRequest<Kind extends HandledKind>(
   return handle(market, request);
 }
 
-/** Cut the links between each process of the first group and each of the second, all at once. `apply` installs the new rules. */
+/**
+ * Cuts the network links between each process of the first group and each process of the second, all at once. `apply`
+ * installs the new link rules.
+ */
 export async function cutLinks(
   supervisor: Supervisor,
   firstGroup: readonly NamedProcess[],
@@ -175,7 +184,8 @@ export async function cutLinks(
   apply: (rules: LinkRules) => Promise<void>,
 ): Promise<ControlReply> {
   const allPairs = firstGroup.flatMap((a) => secondGroup.map((b) => ({ a, b, from: a.name, to: b.name })));
-  // Two processes that are in both groups form two pairs. For a cut in both directions, one of them is enough.
+  // If two processes are both in both groups, they appear as (a, b) and (b, a). A two-way cut needs only one of those
+  // pairs.
   const pairs = allPairs.filter(({ from, to }, i) => {
     const back = allPairs.findIndex((pair) => pair.from === to && pair.to === from);
     return oneWay || back < 0 || back >= i;

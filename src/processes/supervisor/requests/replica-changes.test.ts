@@ -23,7 +23,9 @@ const created: ClusterFile = {
   marketHash: marketHash(market),
 };
 
-/** A host for the replicas in `file`. Every call that a test does not expect fails. */
+/**
+ * Builds a fake `ReplicaChangesHost` for the replicas in `file`. Any call that the test does not expect fails the test.
+ */
 function hostOf(file: ClusterFile, given: Partial<ReplicaChangesHost> = {}): ReplicaChangesHost {
   const unasked = (): never => assert.fail("nothing is made");
   const supervisor = {
@@ -47,7 +49,7 @@ function hostOf(file: ClusterFile, given: Partial<ReplicaChangesHost> = {}): Rep
   };
 }
 
-test("a cluster has its initial replicas until they are changed", () => {
+test("a cluster.json without a replica list has the initial replicas 1 to 3, and the next replica id is 4", () => {
   assert.deepEqual(
     replicasOf(created).map(({ id }) => id),
     [1, 2, 3],
@@ -55,7 +57,7 @@ test("a cluster has its initial replicas until they are changed", () => {
   assert.equal(nextReplicaOf(created), 4);
 });
 
-test("a start deletes a replica that was still forming, and does not reuse its id", (t) => {
+test("at startup, a replica whose creation was interrupted is deleted, and its id is not reused", (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-forming-"));
   t.after(() => rmSync(directory, { recursive: true }));
   mkdirSync(join(directory, "order-4"));
@@ -76,7 +78,7 @@ test("a start deletes a replica that was still forming, and does not reuse its i
   assert.deepEqual(read, { kind: "valid", file: kept });
 });
 
-test("a group of seven refuses another member", async () => {
+test("adding a replica is refused if there are already seven", async () => {
   const replicas = [1, 2, 3, 5, 6, 8, 9].map((id) => ({ id, standing: "member" }) as const);
   const changes = new ReplicaChanges(hostOf({ ...created, replicas, nextReplica: 10 }));
   const reply = await changes.add();
@@ -84,7 +86,7 @@ test("a group of seven refuses another member", async () => {
   assert.match(reply.message, /There are 7 order replicas, and a group has at most 7/);
 });
 
-test("an interrupted membership change resumes once cluster.json can be written, and the market runs meanwhile", async (t) => {
+test("an interrupted removal of a replica is retried with a warning until cluster.json can be written", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const directory = mkdtempSync(join(tmpdir(), "bazaar-leaving-"));
   t.after(() => rmSync(directory, { recursive: true, force: true }));
@@ -125,7 +127,7 @@ test("an interrupted membership change resumes once cluster.json can be written,
   assert.equal(process, "order-4");
   assert.match(message, /its removal cannot be recorded.*ENOENT/);
   mkdirSync(directory);
-  // After this, the timer for the retry has been set.
+  // Let the code under test set its retry timer before the clock is advanced.
   await new Promise((resolve) => setImmediate(resolve));
   t.mock.timers.tick(60_000);
   assert.deepEqual(await removed.promise, ["order-1", "order-2", "order-3"]);

@@ -39,9 +39,12 @@ import { firstIdOf } from "../data-directory/host-record.ts";
 
 const pollMs = 100;
 const retryRecordMs = 5_000;
-/** How long a subcommand waits for the change. After that the change continues in the background. */
+/**
+ * How long the supervisor waits for a membership change before it replies to the subcommand. The change then continues
+ * in the background.
+ */
 const replyTimeoutMs = 60_000;
-/** A change is refused once the resulting group has lacked a responding majority for this long. */
+/** A membership change is refused if, for this long, fewer than a majority of the resulting members respond. */
 const noMajorityTimeoutMs = 2_000;
 
 export interface ReplicaChangesHost {
@@ -49,10 +52,12 @@ export interface ReplicaChangesHost {
   readonly supervisor: Pick<Supervisor, "add" | "emit" | "process" | "remove" | "replicasChanged" | "status">;
   readonly file: ClusterFile;
   readonly orders: readonly ServiceAddress[];
-  /** Whether the replicas keep the log themselves, so that a majority of them has to agree. */
+  /** Whether the replicas use the embedded Raft log. Only then must a majority of them agree to a membership change. */
   readonly usesEmbeddedLog: boolean;
   readonly format: (directory: string, identity: NewReplica) => Promise<void>;
-  /** Plan a replica with this id besides the existing `orders`. */
+  /**
+   * Plans the address, process and configuration of a new replica with this id. `orders` lists the existing replicas.
+   */
   readonly layOut: (
     id: number,
     orders: readonly ServiceAddress[],
@@ -65,7 +70,10 @@ export interface ReplicaChangesHost {
 
 type Row = ClusterStatus["processes"][number];
 
-/** Delete replicas whose creation was interrupted: no process has run there. Returns the new content of cluster.json. */
+/**
+ * Deletes replicas whose creation was interrupted, which is safe because their processes never ran. Returns the new
+ * content of cluster.json.
+ */
 export function removeUnfinishedReplicas(directory: string, file: ClusterFile): ClusterFile {
   const records = replicasOf(file);
   const forming = records.filter(({ standing }) => standing === "forming");
@@ -90,8 +98,8 @@ export class ReplicaChanges {
   }
 
   /**
-   * Continue the changes that an earlier supervisor began. If a step cannot be recorded, as on a full disk, it is
-   * retried later.
+   * Continues the membership changes that an earlier supervisor began. If a step cannot be written to cluster.json, for
+   * example on a full disk, it is retried later.
    */
   resume(): void {
     const pending = replicasOf(this.#file).filter(({ standing }) => standing !== "member");
@@ -102,7 +110,10 @@ export class ReplicaChanges {
     });
   }
 
-  /** True if the change is complete or the market is being stopped; false if it must be retried. */
+  /**
+   * Continues one interrupted membership change. Returns true if it is complete or the market is stopping, and false if
+   * it must be retried.
+   */
   async #continue({ id, standing }: ReplicaRecord): Promise<boolean> {
     if (this.#closed) return true;
     try {
@@ -157,7 +168,10 @@ export class ReplicaChanges {
     }, `${name} will be removed as soon as a majority agrees; see \`status\`.`);
   }
 
-  /** The reply of `run`, or the message `timeoutMessage` if that takes longer than `replyTimeoutMs`; `run` then continues. */
+  /**
+   * Runs a membership change, and returns its reply. After `replyTimeoutMs` it replies with `timeoutMessage` instead,
+   * while the change continues.
+   */
   async #runWithReplyTimeout(
     run: () => Promise<ControlReply>,
     timeoutMessage: string,
@@ -190,7 +204,8 @@ export class ReplicaChanges {
     }
     this.#recordStanding(id, "joining");
     this.#orders = [...this.#orders, address];
-    // The other processes must know its address before it sends anything.
+    // Send the new replica's address to the other processes before starting it, so that they know it when its first
+    // message arrives.
     supervisor.replicasChanged(this.#orders);
     supervisor.add(plan, config);
     return id;
@@ -230,7 +245,10 @@ export class ReplicaChanges {
     return undefined;
   }
 
-  /** Ask the current leader for a change until its log shows it as done. Returns the reason if the change is impossible. */
+  /**
+   * Repeatedly asks the current leader for a membership change, until the change is committed. Returns the reason if
+   * the change is impossible.
+   */
   async #requestUntilCommitted(
     change: MemberChange,
     nextStep: (leader: Row) => "done" | "wait" | "ask",

@@ -1,4 +1,4 @@
-/** When `repair` is allowed, and the messages when it is refused. */
+/** Tests when `repair` is allowed, and the messages with which it is refused. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterStatus } from "../../../protocol/process.ts";
@@ -19,13 +19,13 @@ function cluster(...processes: Row[]): ClusterStatus {
 
 const others = [row("order-2"), row("order-3", { state: "leader" })];
 
-test("a replica can be repaired in any state while all others are up", () => {
+test("a running or failed replica's database can be repaired if all other replicas are up", () => {
   for (const own of [row("order-1"), row("order-1", { up: false, life: "failed" })]) {
     assert.equal(repairRefusal(cluster(own, ...others, row("frontend-1")), "order-1"), undefined);
   }
 });
 
-test("while another replica is down, paused, recovering or silent, a repair is refused and names it", () => {
+test("a repair is refused while another replica is down, paused, recovering or silent, and the message names that replica", () => {
   const { state: _, ...silent } = row("order-2");
   const cases: readonly [Row, RegExp][] = [
     [row("order-2", { up: false, life: "down" }), /order-2 is down/],
@@ -39,11 +39,11 @@ test("while another replica is down, paused, recovering or silent, a repair is r
   }
 });
 
-test("a replica that is needed for a majority is not repaired", () => {
+test("a repair is refused if the group would have no majority without the replica", () => {
   assert.match(repairRefusal(cluster(row("order-1")), "order-1") ?? "", /a group of 1 has no majority/);
 });
 
-test("processes without a database cannot be repaired", () => {
+test("repairing a front-end is refused, because only order replicas have a database", () => {
   const refusal = repairRefusal(cluster(row("order-1"), ...others, row("frontend-1")), "frontend-1");
   assert.match(refusal ?? "", /frontend-1 is not an order replica.*order-1, order-2, order-3/);
 });

@@ -1,7 +1,7 @@
 /**
- * `repair NAME`: rebuilds the database of an order replica. The log stays, so the replica keeps every entry that it
- * has acknowledged. The database is quarantined and rebuilt from the log or, if the log was compacted, from a copy of
- * another replica's state.
+ * `repair NAME`: rebuilds the database of an order replica. The log is kept, so the replica loses no entry that it has
+ * acknowledged. The old database is renamed, and a new one is built from the log or, if the log was compacted, from a
+ * copy of another replica's state.
  */
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import type { Supervisor } from "../children/supervisor.ts";
@@ -41,7 +41,9 @@ export function repairRefusal({ processes }: ClusterStatus, name: string): strin
 export class StoreRepair {
   readonly #supervisor: Supervisor;
   readonly #quarantineStore: (name: string) => string | undefined;
-  /** One repair at a time, because each needs the other replicas. */
+  /**
+   * True during a repair. Only one replica is repaired at a time, because a repair needs all other replicas to be up.
+   */
   #isBusy = false;
 
   /** `quarantineStore` renames the database of a stopped replica and returns the new name, if there was a database. */
@@ -50,7 +52,10 @@ export class StoreRepair {
     this.#quarantineStore = quarantineStore;
   }
 
-  /** Resolves when the replica is starting again. */
+  /**
+   * Stops the replica, moves its database aside, and restarts it. Resolves when the restart has begun, before the
+   * database is rebuilt.
+   */
   async repair(name: string): Promise<ControlReply> {
     if (this.#isBusy) return refused("Another replica is being repaired. Try again when it is ready.");
     this.#isBusy = true;
